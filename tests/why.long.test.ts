@@ -113,7 +113,7 @@ const CONTAINER_CASES: Record<string, Case> = {
   crash: {
     given: [pod(podSpec(sh('echo no config; exit 3')))],
     ask: 'pod/x',
-    answer: /exited with code 3\.\n.*\nNext: Read `kubectl -n crash logs x -c c/,
+    answer: /exited with code 3\.\n.*\n {2}log: no config\nNext: Read `kubectl -n crash logs x -c c/,
     fix: [
       `for try in 1 2 3 4 5; do ${SUGGESTED} | grep 'no config' && exit; sleep 1; done; false`,
       ...recreate(pod()),
@@ -129,18 +129,19 @@ const CONTAINER_CASES: Record<string, Case> = {
   unready: {
     given: [
       pod(podSpec({ readinessProbe: probe(1) })),
-      service(),
+      service({ ports: [{ port: 8080 }] }),
       ['svc/x', /its pods are not ready\. .* fails its readiness probe/],
     ],
     ask: 'pod/x',
-    answer: /fails its readiness probe\.\n.*Readiness probe failed.*\nNext: Check the probe's port/,
+    answer:
+      /fails its readiness probe\. The probe uses port 1, but the pod listens on 0.0.0.0:8080\.\n.*\nNext: Correct the port/,
     fix: [...recreate(pod(podSpec({ readinessProbe: probe(8080) }))), ['svc/x', /^healthy/]],
   },
   liveness: {
     given: [pod(podSpec({ livenessProbe: probe(1) }))],
     ask: 'pod/x',
     answer:
-      /killed because it failed its liveness probe\.\n.*Liveness probe failed[^]*Check the probe's port/,
+      /killed because it failed its liveness probe\. .*port 1\b.*\n.*Liveness probe failed[^]*the port in `livenessProbe`/,
     fix: recreate(pod(podSpec({ livenessProbe: probe(8080) }))),
   },
   writer: {

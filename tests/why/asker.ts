@@ -11,16 +11,19 @@ import {
   gather,
   pathOf,
   type Read,
+  type ReadText,
   renderDiagnosis,
   type Subject,
 } from '@kubelab/inspect/why';
+import { LabFolder, openFolder } from '@kubelab/lab';
+import { textReaderOf } from '../../packages/cli/src/cluster/object-arguments.ts';
 import { execute, must as succeeded, type TestLab } from '../support/lab.ts';
 
 const WAIT_MS = 120_000;
 
 /**
- * One step of a test case: an object to create, a shell command, or a `why` query. For a query, the test waits until the answer matches the
- * pattern.
+ * One step of a test case: an object to create, a shell command, a `{ node, script }` to run on a node, or a `why`
+ * query. For a query, the test waits until the answer matches the pattern.
  */
 export type Step = object | string | readonly [question: string, answer: RegExp];
 
@@ -73,17 +76,24 @@ const WORKS: Readonly<Record<string, (object: Seen) => boolean>> = {
 /** Runs `why` in this process, which is much cheaper than running the command, and follows its advice. */
 export class Asker {
   readonly client: KubeClient;
+  readonly readText: ReadText;
   readonly #lab: TestLab;
   readonly #kinds = new Map<string, NonNullable<Awaited<ReturnType<typeof findKind>>>>();
 
-  private constructor(lab: TestLab, client: KubeClient) {
+  private constructor(lab: TestLab, client: KubeClient, readText: ReadText) {
+    this.readText = readText;
     this.#lab = lab;
     this.client = client;
   }
 
   static async of(lab: TestLab): Promise<Asker> {
     const config = await loadKubeconfig(lab.kubeconfig, { userAgent: 'test' });
-    return new Asker(lab, createClient(config, { clock: realClock, random: realRandom, log: silentLogger }));
+    const readText = textReaderOf(await openFolder(new LabFolder(lab.name, lab.home)));
+    return new Asker(
+      lab,
+      createClient(config, { clock: realClock, random: realRandom, log: silentLogger }),
+      readText,
+    );
   }
 
   readonly read: Read = <T>(path: string) =>
@@ -106,7 +116,7 @@ export class Asker {
   async answers(question: string, wanted: RegExp, namespace = 'default'): Promise<string> {
     const subject = await this.subject(question, namespace);
     const ask = async () => {
-      const facts = await gather(this.read, subject, Date.now());
+      const facts = await gather(this.read, subject, Date.now(), this.readText);
       const diagnosis = diagnose(facts);
       const text = `${facts.isGone ? 'gone' : diagnosis.outcome}: ${renderDiagnosis(diagnosis)}`;
       assert.match(text, wanted);
@@ -119,6 +129,8 @@ export class Asker {
     for (const step of steps) {
       if (Array.isArray(step)) await this.answers(step[0] as string, step[1] as RegExp, namespace);
       else if (typeof step === 'string') await this.#shell(step, namespace);
+      else if ('script' in step && 'node' in step)
+        await this.#lab.ok(['shell', String(step.node), '--', 'sh', '-c', String(step.script)]);
       else await this.#create(step as { apiVersion: string; kind: string }, namespace);
     }
   }

@@ -137,7 +137,8 @@ const WORKLOADS: Record<string, Case> = {
   'pod-requests': {
     given: [pod(podSpec(cpu('900')))],
     ask: 'pod/x',
-    answer: /does not fit on any node\.\n.*Insufficient cpu.*\nNext: Lower the pod's `resources.requests`/,
+    answer:
+      /does not fit on any node\.\n.*Insufficient cpu.*\n.*request 900.*\nNext: Lower the pod's `resources.requests`/,
     fix: recreate(pod(podSpec(cpu('1m')))),
   },
   'pod-selector': {
@@ -569,7 +570,7 @@ const STORAGE_AND_NETWORK: Record<string, Case> = {
     given: [pod(podSpec({ ports: [{ containerPort: 8080 }] })), service()],
     ask: 'svc/x',
     answer: /forwards to port 80, which its pods do not declare/,
-    fix: [SUGGESTED, 'k get svc x -o yaml | grep "targetPort: 8080"'],
+    fix: [merge('svc/x', { spec: { ports: [{ port: 80, targetPort: 8080 }] } })],
   },
   'service-class': {
     given: [pod(), service({ type: 'LoadBalancer', loadBalancerClass: 'example.com/none' })],
@@ -810,7 +811,7 @@ export const CLUSTER_CASES: Record<string, Case> = {
   'no-scheduler': {
     given: ['kubelab kill scheduler-1', pod()],
     ask: 'pod/x',
-    answer: /No scheduler has looked[^]*`kubelab start scheduler-1`/,
+    answer: /No scheduler is running[^]*`kubelab start scheduler-1`/,
     fix: ['kubelab start scheduler-1'],
   },
   'node-killed': {

@@ -68,6 +68,7 @@ export const SHORT: Readonly<Record<string, string>> = {
   '-w': '--watch',
   '-y': '--yes',
   '-n': '--namespace',
+  '-A': '--all-namespaces',
   '-l': '--selector',
   '-o': '--output',
 };

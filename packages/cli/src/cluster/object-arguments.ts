@@ -2,9 +2,10 @@
 import { ignoring } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
 import type { KubeClient } from '@kubelab/client';
-import { type FlagSpecs, nearest, UsageError } from '@kubelab/component-base';
-import { kindNamed, type Read, type Subject } from '@kubelab/inspect/why';
+import { errorMessage, type FlagSpecs, nearest, UsageError } from '@kubelab/component-base';
+import { kindNamed, type Read, type ReadText, type Subject } from '@kubelab/inspect/why';
 import type { DriverLab } from '@kubelab/lab';
+import { readApiText } from '@kubelab/lab/api';
 import { toggle } from '../command.ts';
 import { contextNamespace } from '../kubeconfig/context-namespace.ts';
 import { adminKubeconfig } from './clients.ts';
@@ -82,4 +83,13 @@ export async function findSubject(
 /** Returns a function that reads an API path, and returns undefined if the object does not exist. */
 export function readerOf(client: KubeClient): Read {
   return <T>(path: string) => client.raw<T>('get', path).catch(ignoring('NotFound', 'Expired', 'Gone'));
+}
+
+/** Returns a function that reads a log. The status 400 means that the container has no such run. */
+export function textReaderOf(lab: DriverLab): ReadText {
+  return (path) =>
+    readApiText(lab, path).catch((error: unknown) => {
+      if (!/^\S+: 40[04] /.test(errorMessage(error))) throw error;
+      return undefined;
+    });
 }

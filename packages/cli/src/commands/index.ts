@@ -45,7 +45,7 @@ const GROUPS: Readonly<Record<string, CommandTable>> = {
     ...from(() => import('./status.ts'), { status: 'show components, leaders, nodes and their pods' }),
     ...from(() => import('./logs.ts'), { logs: 'show the log of a node or component' }),
     ...from(() => import('./why.ts'), {
-      why: 'explain why a pod is not running, or what blocks another object',
+      why: 'find what is broken in a namespace, or explain what blocks an object',
     }),
     ...from(() => import('./trace.ts'), {
       trace: "show the effects of an object's last change, step by step",

@@ -2,16 +2,22 @@ import { randomBytes } from 'node:crypto';
 import type { Pod } from '@kubelab/api';
 import { isMemberPod } from '@kubelab/api/pods';
 import type { KubeClient } from '@kubelab/client';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, UsageError } from '@kubelab/component-base';
 import { askPlacement, type PlacementTable, renderPlacement } from '@kubelab/inspect/placement';
 import {
   diagnose,
   type Diagnosis,
+  type Explanation,
   gather,
+  NAMESPACES,
   pathOf,
   PODS,
   type Read,
   renderDiagnosis,
+  renderScan,
+  type Scan,
+  scan,
+  type ScanFinding,
   type Subject,
 } from '@kubelab/inspect/why';
 import { type DriverLab, type OpenLab, openLab } from '@kubelab/lab';
@@ -26,26 +32,39 @@ import {
   type ObjectWords,
   parseObject,
   readerOf,
+  textReaderOf,
   UnknownKindError,
 } from '../cluster/object-arguments.ts';
 import { boardOf } from '../cluster/question-board.ts';
-import { defineCommand } from '../command.ts';
+import { defineCommand, toggle } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
 
-const OUTPUTS: Readonly<Record<string, (diagnosis: Diagnosis, table?: PlacementTable) => string>> = {
+const OUTPUTS: Readonly<Record<string, (diagnosis: Diagnosis | Scan, table?: PlacementTable) => string>> = {
   text: (diagnosis, table) =>
-    [renderDiagnosis(diagnosis), table ? renderPlacement(table) : []].flat().join('\n'),
+    'problems' in diagnosis
+      ? renderScan(diagnosis)
+      : [renderDiagnosis(diagnosis), table && isAboutPlacement(diagnosis) ? renderPlacement(table) : []]
+          .flat()
+          .join('\n'),
   json: (diagnosis, table) =>
     `${JSON.stringify({ ...table, ...diagnosis, explanation: diagnosis.explanation ?? null })}\n`,
 };
 
+/** The scheduler's table says nothing about a pod that has failed on its node. */
+function isAboutPlacement({ explanation }: Diagnosis): boolean {
+  return [undefined, 'unschedulable', 'surge', 'starting', 'completed', 'deleted'].includes(
+    explanation?.cause,
+  );
+}
+
 export const why = defineCommand({
-  usage: 'why <kind>/<name> [-n <namespace>]',
+  usage: 'why [<kind>/<name>] [-n <namespace> | -A]',
   summary:
-    'Explains what blocks an object and suggests the next step, or says that it is healthy or could not be examined. ' +
+    'Finds the problems in a namespace, or explains what blocks one object, and suggests the next step. ' +
     'For a pod it also shows how the scheduler rated each node.',
   flags: {
     ...OBJECT_FLAGS,
+    'all-namespaces': toggle('look for problems in the whole cluster (-A)'),
     output: {
       type: 'string',
       suggest: Object.keys(OUTPUTS),
@@ -53,26 +72,42 @@ export const why = defineCommand({
       description: 'the output format (-o): text or json',
     },
   },
-  words: [1, 2],
+  words: [0, 2],
   suggest: [],
   async run({ flags, words }) {
     const isBareName = words.length === 1 && words[0]?.includes('/') === false;
-    const object = parseObject(isBareName ? ['pod', ...words] : words);
+    if (flags['all-namespaces'] && words.length > 0)
+      throw new UsageError(
+        'an object cannot be combined with --all-namespaces',
+        'use -n to name its namespace',
+      );
+    const object = words.length === 0 ? undefined : parseObject(isBareName ? ['pod', ...words] : words);
     const render = chooseOutput(flags, OUTPUTS);
     const lab = await openLab(flags.name);
     using client = await adminClient(lab);
     const read = readerOf(client);
-    const subject = await subjectOf(
-      read,
-      object,
-      await chooseNamespace(lab, flags.namespace),
-      words.length === 1,
-    );
-    const facts = await gather(read, subject, Date.now());
-    const diagnosis = forLab(
-      facts.isGone ? diagnose(facts) : await withUnits(diagnose(facts), subject, lab),
-      lab,
-    );
+    const print = (diagnosis: Diagnosis, table?: PlacementTable) => {
+      process.stdout.write(render(diagnosis, table));
+      return diagnosis.outcome === 'unknown' && diagnosis.unread.length > 0 ? 1 : 0;
+    };
+    if (flags['all-namespaces']) return print(await scanLab(lab, read, undefined));
+    const namespace = await chooseNamespace(lab, flags.namespace);
+    const subject =
+      object === undefined
+        ? { ...NAMESPACES, namespace: undefined, name: namespace }
+        : await subjectOf(read, object, namespace, words.length === 1);
+    const facts = await gather(read, subject, Date.now(), textReaderOf(lab));
+    const isActive = !facts.isGone && facts.object?.metadata.deletionTimestamp === undefined;
+    if (subject.group === '' && subject.kind === 'Namespace' && isActive)
+      return print(await scanLab(lab, read, subject.name));
+    const found = diagnose(facts);
+    const units = facts.isGone ? undefined : await whyUnits(found.explanation, subject, lab);
+    const explanation = units ?? found.explanation;
+    const diagnosis: Diagnosis = {
+      ...found,
+      ...(units && { outcome: 'problem', summary: units.answer, details: [] }),
+      explanation: explanation && forLab(explanation, lab),
+    };
     const key = [subject.namespace ?? [], subject.name].flat().join('/');
     const isPod = subject.group === '' && subject.kind === 'Pod';
     // Fetch the scheduler's placement table for the pod. The table is optional, so errors are not fatal. It may still exist after the pod
@@ -80,18 +115,40 @@ export const why = defineCommand({
     const table = !isPod
       ? undefined
       : await tableOf(lab, client, key).catch((error: unknown) => {
-          if (!facts.isGone && !isMemberPod(facts.object as Pod))
+          if (!facts.isGone && isAboutPlacement(diagnosis) && !isMemberPod(facts.object as Pod))
             process.stderr.write(`Note: ${errorMessage(error)}\n`);
           return undefined;
         });
     if (facts.isGone && diagnosis.explanation === undefined && table === undefined)
       throw new Error(
-        `${subject.kind} ${key} not found${isBareName ? `. For another kind, write <kind>/${subject.name}` : ''}`,
+        [
+          `${subject.kind} ${key} not found`,
+          isBareName && `For another kind, write <kind>/${subject.name}`,
+          facts.quota?.answer,
+        ]
+          .filter(Boolean)
+          .join('. '),
       );
-    process.stdout.write(render(diagnosis, table));
-    return diagnosis.outcome === 'unknown' && diagnosis.unread.length > 0 ? 1 : 0;
+    return print(diagnosis, table);
   },
 });
+
+async function scanLab(lab: OpenLab, read: Read, namespace: string | undefined): Promise<Scan> {
+  const found = await scan(read, namespace, Date.now(), textReaderOf(lab));
+  const adapt = (findings: readonly ScanFinding[]) =>
+    Promise.all(
+      findings.map(async (each) => {
+        const units = await whyUnits(each.explanation, each.subject, lab);
+        return { ...each, explanation: forLab(units ?? each.explanation, lab) };
+      }),
+    );
+  const [problems, pending, notes] = [
+    await adapt(found.problems),
+    await adapt(found.pending),
+    await adapt(found.notes),
+  ];
+  return { ...found, explanation: problems[0]?.explanation, problems, pending, notes };
+}
 
 /** Resolves the object to diagnose. In addition to kubectl's forms, a pod can be given as `NAMESPACE/NAME`. */
 async function subjectOf(
@@ -103,7 +160,7 @@ async function subjectOf(
   const { kind: first, name } = object;
   if (/^(pods?|po)$/.test(first)) return { ...PODS, namespace, name };
   if (!isOneWord) return findSubject(read, object, namespace);
-  const exists = (path: string) => read(path).then(Boolean, () => false);
+  const exists = (path: string) => read(path).then(Boolean);
   // `a/b` can mean either KIND/NAME or NAMESPACE/POD. If such a pod exists, it takes precedence.
   if (await exists(`${pathOf(PODS, first)}/${encodeURIComponent(name)}`))
     return { ...PODS, namespace: first, name };
@@ -118,35 +175,32 @@ async function subjectOf(
 }
 
 /**
- * Improves the diagnosis of a node with the state of its systemd units. They give more detail than the API, and show a stopped kubelet
+ * Explains a node by the state of its systemd units. They give more detail than the API, and show a stopped kubelet
  * sooner.
  */
-async function withUnits(
-  diagnosis: Diagnosis,
+async function whyUnits(
+  fromApi: Explanation | undefined,
   { group, kind, name }: Subject,
   lab: OpenLab,
-): Promise<Diagnosis> {
+): Promise<Explanation | undefined> {
   const problem = group === '' && kind === 'Node' ? await examineUnits(lab, name) : undefined;
-  if (problem === undefined) return diagnosis;
-  const known = diagnosis.explanation?.cause === 'node' ? diagnosis.explanation : undefined;
+  if (problem === undefined) return undefined;
+  const known = fromApi?.cause === 'node' ? fromApi : undefined;
   // If the kubelet runs but reports no status, use its log as the explanation. Skip this if the node is disconnected from the network.
   const isSilent = known?.next.includes('kubelab reconnect') === true;
   if (!problem.isDown && (!isSilent || (await lab.driver.status(lab)).get(name)?.isCut === true))
-    return diagnosis;
+    return undefined;
   const { cause, answer, next } = problem;
-  const explanation = { cause, answer, evidence: [...problem.evidence, ...(known?.evidence ?? [])], next };
-  return { ...diagnosis, outcome: 'problem', summary: answer, details: [], explanation };
+  return { cause, answer, evidence: [...problem.evidence, ...(known?.evidence ?? [])], next };
 }
 
 /** Adds `--name` to the kubelab commands that the diagnosis suggests as the next step, so that they act on this lab. */
-function forLab(diagnosis: Diagnosis, { plan }: DriverLab): Diagnosis {
-  const { explanation } = diagnosis;
-  const next =
-    explanation?.next.replace(
-      /`(kubelab [^`]+?)( -- [^`]+)?`/g,
-      (_, command: string, rest = '') => `\`${command}${nameFlag(plan)}${rest}\``,
-    ) ?? '';
-  return { ...diagnosis, explanation: explanation && { ...explanation, next } };
+function forLab(explanation: Explanation, { plan }: DriverLab): Explanation {
+  const next = explanation.next.replace(
+    /`(kubelab [^`]+?)( -- [^`]+)?`/g,
+    (_, command: string, rest = '') => `\`${command}${nameFlag(plan)}${rest}\``,
+  );
+  return { ...explanation, next };
 }
 
 async function tableOf({ plan }: DriverLab, client: KubeClient, key: string) {

@@ -1,7 +1,7 @@
 /** Explains why the API server rejects a controller's requests, based on its error message. */
 import type { ValidatingWebhookConfiguration } from '@kubelab/api';
 import { because, type Explanation, type Facts, kubectl, kubectlIn } from './facts.ts';
-import { WEBHOOK_CONFIGURATIONS } from './kinds.ts';
+import { QUOTAS, WEBHOOK_CONFIGURATIONS } from './kinds.ts';
 import type { Lookup } from './rules.ts';
 
 export interface Rejected {
@@ -49,7 +49,15 @@ export function whyRejected(
 ): Explanation {
   const { kind, name } = facts.subject;
   const next = `${admissionStep(facts, message) ?? creationStep(facts, message)} The controller retries after a delay.`;
-  return because('refused', `The API server rejects the ${what} of ${kind} ${name}.`, evidence, next);
+  const found = because('refused', `The API server rejects the ${what} of ${kind} ${name}.`, evidence, next);
+  const quota = /exceeded quota: ([^,\s]+)/.exec(message)?.[1];
+  if (quota !== undefined)
+    return { ...found, culprit: { ...QUOTAS, namespace: facts.subject.namespace, name: quota } };
+  const [resource, configuration = ''] = facts.webhookConfiguration?.split('/') ?? [];
+  const broken = WEBHOOK_CONFIGURATIONS.find(
+    (each) => each.resource === resource && message.includes('failed calling'),
+  );
+  return { ...found, culprit: broken && { ...broken, namespace: undefined, name: configuration } };
 }
 
 function creationStep(facts: Facts, message: string): string {

@@ -11,6 +11,7 @@ import { namespaceRules } from './namespace.ts';
 import { nodeRules } from './node.ts';
 import { otherRules } from './other.ts';
 import { podRules } from './pod.ts';
+import { quotaRules } from './quota.ts';
 import { rolloutRules } from './rollout.ts';
 import { routeRules } from './route.ts';
 import type { Rules } from './rules.ts';
@@ -25,6 +26,7 @@ const RULES = new Map<string, Rules>([
   ['/PersistentVolumeClaim', claimRules],
   ['/Pod', podRules],
   ['/ReplicationController', rolloutRules],
+  ['/ResourceQuota', quotaRules],
   ['/Service', serviceRules],
   ['admissionregistration.k8s.io/MutatingWebhookConfiguration', webhookRules],
   ['admissionregistration.k8s.io/ValidatingWebhookConfiguration', webhookRules],
@@ -49,4 +51,8 @@ const OWN_DELETION = new Set<Rules>([podRules, namespaceRules, definitionRules])
 export function rulesFor({ group, kind }: Subject, { metadata }: AnyObject): Rules {
   const rules = RULES.get(`${group}/${kind}`) ?? otherRules;
   return metadata.deletionTimestamp === undefined || OWN_DELETION.has(rules) ? rules : deletionRules;
+}
+
+export function hasRules({ group, kind }: Pick<Subject, 'group' | 'kind'>): boolean {
+  return RULES.has(`${group}/${kind}`);
 }

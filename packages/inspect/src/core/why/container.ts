@@ -13,6 +13,10 @@ import {
   wait,
   waitOr,
 } from './facts.ts';
+import { CONFIG_MAPS, SECRETS } from './kinds.ts';
+import { isFlapping, runMsOf, START_MS } from './pods.ts';
+import { probeFault, type ProbeType } from './probe.ts';
+import type { Programs } from './program.ts';
 
 const IMAGE_STEPS: Readonly<Record<string, string>> = {
   InvalidImageName: 'Correct the image name.',
@@ -21,6 +25,39 @@ const IMAGE_STEPS: Readonly<Record<string, string>> = {
   ErrImagePull:
     "Check the image name and the pod's `imagePullSecrets`, or load a local image with `kubelab load IMAGE`.",
 };
+/** The errors of a pull, tried in order. Registries answer alike for a private repository and a missing one. */
+const PULL_ERRORS: readonly (readonly [sign: RegExp, reason: string, next: string])[] = [
+  [
+    /does not exist or may require/,
+    'The repository does not exist, or is private.',
+    'Correct the image name, add `imagePullSecrets`, or load a local image with `kubelab load IMAGE`.',
+  ],
+  [
+    /\b40[13] |unauthorized|authorization failed|no basic auth|denied/i,
+    'The registry requires valid credentials.',
+    "Create a Secret of the type `docker-registry` for this registry, and name it in the pod's `imagePullSecrets`.",
+  ],
+  [
+    /\b429 |toomanyrequests/,
+    'The registry limits the rate of pulls.',
+    'Add `imagePullSecrets`, or load the image with `kubelab load IMAGE`.',
+  ],
+  [
+    /no such host|dial tcp|timeout|deadline exceeded|x509|HTTP response to HTTPS/i,
+    'The node cannot connect to the registry.',
+    "Check the registry's host name and the network, or load the image with `kubelab load IMAGE`.",
+  ],
+  [
+    /no match(ing manifest)? for/,
+    "It was not built for the node's architecture.",
+    'Use an image for that architecture.',
+  ],
+  [
+    /not found|manifest unknown/,
+    'The registry has no image with that name and tag.',
+    'Correct the name or tag, or load a local image with `kubelab load IMAGE`.',
+  ],
+];
 /** Exit codes after SIGKILL and SIGTERM. */
 const KILLED = new Set([137, 143]);
 
@@ -30,8 +67,21 @@ export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explan
   const reason = waiting?.reason ?? '';
   const state = said(`state ${reason}`, waiting?.message);
   const imageStep = IMAGE_STEPS[reason === 'ImagePullBackOff' ? 'ErrImagePull' : reason];
-  if (imageStep !== undefined)
-    return because('image', `${who} cannot get its image "${spec?.image}".`, [state], imageStep);
+  if (imageStep !== undefined) {
+    const error = `${waiting?.message} ${findEvent(own, ['Failed'], /^Failed to pull/)?.message}`.replaceAll(
+      spec?.image ?? '',
+      '',
+    );
+    const [, detail = '', next = imageStep] =
+      (reason.includes('ImagePull') && PULL_ERRORS.find(([sign]) => sign.test(error))) || [];
+    const secret = eventText(findEvent(facts, ['FailedToRetrieveImagePullSecret']));
+    return because(
+      'image',
+      `${who} cannot get its image "${spec?.image}". ${detail}`.trim(),
+      [state, secret],
+      next,
+    );
+  }
   if (/^(CreateContainer\w*|RunContainer|PostStartHook)Error$/.test(reason)) {
     const failed = because('start', `${who} cannot be started.`, [state], "Correct the container's spec.");
     return missingObject(facts, waiting?.message, state) ?? failed;
@@ -43,29 +93,69 @@ export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explan
   const blocked = isCreating || lacksSandbox ? whyNotCreated(facts) : undefined;
   if (blocked !== undefined) return blocked;
   const last = terminated ?? status.lastState?.terminated;
-  if (running === undefined && last !== undefined) return whyEnded(facts, status, last);
+  if (
+    last !== undefined &&
+    (running === undefined || (status.restartCount > 1 && isFlapping(status, facts.nowMs)))
+  )
+    return whyEnded(facts, status, last);
   const logs = kubectl(facts, 'logs', facts.subject.name, '-c', status.name);
-  const runMs = facts.nowMs - Date.parse(running?.startedAt ?? '');
+  const runMs = runMsOf(status, facts.nowMs);
   if (running !== undefined && mustExit && (last === undefined || runMs >= PATIENCE_MS)) {
     const answer = `${who} has been running for ${humanDuration(Math.max(0, runMs || 0))}, and must exit before the next container starts.`;
     const next = `Read ${logs} to see what it waits for. If it is meant to keep running, make it a sidecar with \`restartPolicy: Always\`.`;
-    return because(runMs >= PATIENCE_MS ? 'init' : 'starting', answer, [], next);
+    const isLate = runMs >= PATIENCE_MS;
+    return {
+      ...because(isLate ? 'init' : 'starting', answer, [], next),
+      container: status.name,
+      weight: isLate ? undefined : 'pending',
+    };
   }
-  const probe = status.started === true ? 'Readiness' : 'Startup';
-  const failure = findEvent(own, ['Unhealthy'], new RegExp(`^${probe} probe`));
-  if (running !== undefined && failure !== undefined) {
-    const answer = `${who} is running, but fails its ${probe.toLowerCase()} probe.`;
-    return because(
-      'probe',
-      answer,
-      [eventText(failure)],
-      `Check the probe's port, path or command, and read ${logs}.`,
-    );
+  if (
+    last !== undefined &&
+    isFlapping(status, facts.nowMs) &&
+    (last.reason === 'OOMKilled' || probeKill(own))
+  )
+    return whyEnded(facts, status, last);
+  const probe = status.started === true ? 'readiness' : 'startup';
+  if (running !== undefined && probeFailure(own, probe) !== undefined) {
+    const found = whyProbe(facts, status.name, probe, `is running, but fails its ${probe} probe`, logs);
+    // A startup probe is expected to fail until the kubelet gives up. A mistake needs less patience than a slow start.
+    const patienceMs =
+      found.container === undefined ? START_MS / 4 : probe === 'startup' ? Infinity : START_MS;
+    const isEarly = runMs < patienceMs + 1000 * (spec?.readinessProbe?.initialDelaySeconds ?? 0);
+    return isEarly ? { ...found, weight: 'pending' } : found;
   }
-  if (running !== undefined && last !== undefined) return whyEnded(facts, status, last);
+  if (last !== undefined && isFlapping(status, facts.nowMs))
+    return { ...whyEnded(facts, status, last), weight: 'pending' };
   const answer =
     running === undefined ? `${who} is being created.` : `${who} is running, but is not ready yet.`;
   return because('starting', answer, [eventText(own.events[0])], running ? waitOr(`see ${logs}.`) : wait());
+}
+
+function probeFailure(own: Facts, type: ProbeType) {
+  return findEvent(own, ['Unhealthy'], new RegExp(`^${type} probe`, 'i'));
+}
+
+/** The container's log is only asked for if the probe itself may be right. */
+function whyProbe(
+  facts: Facts<Pod> & Partial<Programs>,
+  name: string,
+  type: ProbeType,
+  state: string,
+  logs: string,
+): Explanation {
+  const { who, spec, own } = containerOf(facts, name);
+  const failure = probeFailure(own, type) ?? probeKill(own);
+  const fault = probeFault(spec, type, failure?.message ?? '', facts.sockets);
+  const slow = type === 'readiness' ? '' : ' A slow program needs a higher `failureThreshold`.';
+  const next = fault?.next ?? `Check the probe's port, path or command, and read ${logs}.${slow}`;
+  const found = because(
+    'probe',
+    `${who} ${state}. ${fault?.reason ?? ''}`.trim(),
+    [eventText(failure)],
+    next,
+  );
+  return fault?.isMistake === true ? found : { ...found, container: name };
 }
 
 /** Explains why a container exited. */
@@ -95,23 +185,24 @@ export function whyEnded(
   // Blame the exit on the failed probe if the `Killing` event is from this run of the container. If the exit code shows that the container
   // was killed, accept an older event too, because repeated events are eventually dropped.
   if (kill && (KILLED.has(end.exitCode) || (kill.lastTimestamp ?? '') >= (end.startedAt ?? ''))) {
-    const probe = /liveness probe/i.test(kill.message ?? '') ? 'Liveness' : 'Startup';
-    const failure = findEvent(own, ['Unhealthy'], new RegExp(`^${probe} probe`));
-    const answer = `${who} was killed because it failed its ${probe.toLowerCase()} probe.`;
-    const next = `Check the probe's port, path or command, and read ${logs}. A slow program needs a higher \`failureThreshold\`.`;
-    return because('probe', answer, [eventText(failure ?? kill), ended], next);
+    const probe = /liveness probe/i.test(kill.message ?? '') ? 'liveness' : 'startup';
+    const found = whyProbe(facts, name, probe, `was killed because it failed its ${probe} probe`, logs);
+    return { ...found, evidence: [...found.evidence, ended] };
   }
   const hook = findEvent(own, ['FailedPostStartHook']);
   if (hook !== undefined && KILLED.has(end.exitCode)) {
     const answer = `${who} was killed because its postStart hook failed.`;
     return because('start', answer, [eventText(hook), ended], 'Correct `lifecycle.postStart`.');
   }
-  if (end.exitCode !== 0)
-    return because('crash', `${who} exited with code ${end.exitCode}.`, [ended], `Read ${logs}.`);
+  const crash = (what: string, step: string) => ({
+    ...because('crash', `${who} ${what}.`, [ended], step),
+    container: name,
+  });
+  if (end.exitCode !== 0) return crash(`exited with code ${end.exitCode}`, `Read ${logs}.`);
   if (facts.object?.spec.restartPolicy !== 'Always')
     return because('completed', `${who} has completed.`, [ended], `Read ${logs}.`);
   const next = 'Give it a command that keeps running, or run it as a Job.';
-  return because('crash', `${who} exited without an error, but is expected to keep running.`, [ended], next);
+  return crash('exited without an error, but is expected to keep running', next);
 }
 
 /** Returns the event that shows that a failed probe made the kubelet stop a container. */
@@ -161,12 +252,16 @@ function missingObject(facts: Facts, message = '', evidence?: string): Explanati
   const [kind, ...type] = word === 'secret' ? ['Secret', 'generic'] : ['ConfigMap'];
   const create = kubectl(facts, 'create', word, ...type, name, '--from-literal=KEY=VALUE');
   const next = `Create it, for example with ${create}. The pod then starts by itself.`;
-  return because(
+  const found = because(
     word,
     `${pod} needs the ${kind} ${name}, which does not exist in its namespace.`,
     [evidence],
     next,
   );
+  return {
+    ...found,
+    culprit: { ...(word === 'secret' ? SECRETS : CONFIG_MAPS), namespace: facts.subject.namespace, name },
+  };
 }
 
 /** Collects the facts about one container of the pod. In the result, `own` contains only the events about that container. */

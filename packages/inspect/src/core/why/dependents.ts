@@ -9,7 +9,7 @@ import { type Lookup, subjectOf } from './rules.ts';
  */
 const USUAL = [...WORKLOADS, PODS, CLAIMS, SERVICES, INGRESSES];
 
-function isBuiltIn({ group }: Kind): boolean {
+export function isBuiltIn({ group }: Kind): boolean {
   return !group.includes('.') || /^(?!gateway\.|snapshot\.)[\w.]+\.k8s\.io$/.test(group);
 }
 

@@ -37,8 +37,8 @@ export function diagnose(facts: Facts): Diagnosis {
   const found = find(facts);
   const unread = (facts.unread ?? []).map(safe);
   if ('cause' in found) {
-    const { cause, answer, evidence, next } = found;
-    const explanation = { cause, answer: safe(answer), evidence: evidence.map(safe), next: safe(next) };
+    const { cause, answer } = found;
+    const explanation = sanitized(found);
     if (isProblem(explanation) || unread.length === 0)
       return {
         outcome: cause === 'completed' ? 'healthy' : 'problem',
@@ -56,7 +56,8 @@ export function diagnose(facts: Facts): Diagnosis {
     .filter(({ type }) => type === 'Warning')
     .slice(0, WARNINGS_MAX)
     .map((event) => `${humanDuration(Math.max(0, facts.nowMs - timeOf(event)))} ago, ${eventText(event)}`);
-  const details = [`examined: ${found.examined}`, ...warnings].map(safe);
+  const notes = (found.notes ?? []).flatMap(({ answer, evidence }) => [`note: ${answer}`, ...evidence]);
+  const details = [`examined: ${found.examined}`, ...notes, ...warnings].map(safe);
   const [doubt] = facts.doubts ?? [];
   if (found.outcome === 'healthy' && doubt !== undefined) {
     const summary = safe(`${title(facts)} depends on an object whose health is unknown. ${doubt}`);
@@ -84,12 +85,18 @@ export function find(facts: Facts): Finding {
   const found = rulesFor(subject, object).explain(
     { ...facts, object },
     isProblem(awaited) ? awaited : undefined,
+    awaited !== undefined && 'notes' in awaited ? awaited.notes : undefined,
   );
   return isProblem(found) ? withElapsedTime(facts, found) : found;
 }
 
+/** Returns the fields that are shown to the user, made safe for display. */
+export function sanitized({ cause, answer, evidence, next }: Explanation): Explanation {
+  return { cause, answer: safe(answer), evidence: evidence.map(safe), next: safe(next) };
+}
+
 /** Sanitizes a message for display, because it may contain a container's output. */
-function safe(text: string): string {
+export function safe(text: string): string {
   return plainText(text.replace(/\s+/g, ' '), CHARACTERS_MAX);
 }
 

@@ -41,6 +41,8 @@ export interface Facts<T = AnyObject> {
   readonly isIncomplete?: boolean;
   /** Set if the object depends on a controller manager and none is running. */
   readonly noController?: Explanation | undefined;
+  /** For an object that does not exist: a quota that may have rejected it. */
+  readonly quota?: Explanation | undefined;
 }
 
 export interface Explanation {
@@ -55,6 +57,14 @@ export interface Explanation {
   readonly next: string;
   /** Alternative advice that is shown if `next` says to wait but the object has not changed for a long time. May be empty. */
   readonly whenOverdue?: string | undefined;
+  /** Set if a scan should raise no alarm: the state may pass by itself (`pending`), or may be harmless (`minor`). */
+  readonly weight?: 'pending' | 'minor' | undefined;
+  /** Set for a Service if some of its other ports work. */
+  readonly isPartial?: boolean;
+  /** The object to repair, if it is not the subject. A scan merges the explanations that name the same one. */
+  readonly culprit?: Subject | undefined;
+  /** The container whose log may say more. */
+  readonly container?: string | undefined;
 }
 
 /** The next step that is suggested to the user. To advise waiting, build the value with `wait`, `waitOr` or `waitThen`. */
@@ -67,6 +77,8 @@ export interface Clear {
   readonly summary: string;
   /** A readable list of what was examined. */
   readonly examined: string;
+  /** What may be of interest although it is not a problem, such as an earlier restart. */
+  readonly notes?: readonly Explanation[];
 }
 
 export type Finding = Explanation | Clear;
@@ -119,7 +131,11 @@ export function through(
 ): Explanation {
   const [between, cause = inner.answer] = inner.sentences ?? [];
   const all = [...evidence, between, ...inner.evidence];
-  return { ...because(inner.cause, `${sentence} ${cause}`, all, inner.next), sentences: [sentence, cause] };
+  return {
+    ...because(inner.cause, `${sentence} ${cause}`, all, inner.next),
+    sentences: [sentence, cause],
+    culprit: inner.culprit,
+  };
 }
 
 /** Returns the newest event that has one of these reasons and a matching message. */

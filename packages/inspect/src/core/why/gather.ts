@@ -1,29 +1,30 @@
 /** Collects the facts about an object with the caller's read function. The rules for its kind decide which related objects are read. */
-import type { Event, Lease, Pod } from '@kubelab/api';
+import type { Event, Pod } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
-import { isMemberPod, isPodReady } from '@kubelab/api/pods';
 import { errorMessage } from '@kubelab/component-base/errors';
+import { readSockets } from '../path/sockets.ts';
 import { rulesFor } from './all-rules.ts';
+import { whyDown } from './components.ts';
 import { find } from './explain.ts';
-import {
-  type AnyObject,
-  because,
-  type Explanation,
-  type Facts,
-  isProblem,
-  type Subject,
-  timeOf,
-} from './facts.ts';
-import { EVENTS, isKind, type Kind, LEASES, PODS, pathOf, type Read } from './kinds.ts';
-import { hasExpired, memberOf } from './node.ts';
+import { type AnyObject, type Facts, isProblem, type Subject, timeOf } from './facts.ts';
+import { EVENTS, isKind, type Kind, PODS, pathOf, type Read, type ReadText } from './kinds.ts';
+import { quotaFor } from './quota.ts';
 import type { Lookup } from './rules.ts';
 
 /** The maximum number of objects that one `why` query examines. */
 const OBJECTS_MAX = 200;
 
-/** Gathers the facts about `subject`. Rejects only if the object itself cannot be read. Other failures are listed in `unread`. */
-export async function gather(read: Read, subject: Subject, nowMs: number): Promise<Facts> {
-  const question = new Question(read, nowMs);
+/**
+ * Gathers the facts about `subject`. Rejects only if the object itself cannot be read. Other failures are listed
+ * in `unread`. Without `readText`, it reads only objects, and no logs, sockets or metrics.
+ */
+export async function gather(
+  read: Read,
+  subject: Subject,
+  nowMs: number,
+  readText?: ReadText,
+): Promise<Facts> {
+  const question = new Question(remembering(read), nowMs, readText && remembering(readText));
   return {
     ...(await question.about(subject, [])),
     unread: [...question.unread],
@@ -31,25 +32,35 @@ export async function gather(read: Read, subject: Subject, nowMs: number): Promi
   };
 }
 
-/** Performs the API reads for one `why` query. Each path is read only once, even if several objects need it. */
-class Question {
+/** Returns a reader that reads each path only once, even if several objects need it. */
+export function remembering<R extends (path: string) => Promise<unknown>>(read: R): R {
+  const answers = new Map<string, Promise<unknown>>();
+  return ((path) => {
+    const answer = answers.get(path) ?? read(path);
+    answers.set(path, answer);
+    return answer;
+  }) as R;
+}
+
+/** Performs the API reads for one `why` query. */
+export class Question {
   readonly unread = new Set<string>();
   readonly doubts = new Set<string>();
-  readonly #source: Read;
+  readonly #read: Read;
+  readonly #readText: ReadText | undefined;
   readonly #nowMs: number;
-  readonly #answers = new Map<string, Promise<unknown>>();
-  #objectCount = 0;
+  /** The number of related objects that each asked object has led to. */
+  readonly #objectCounts = new Map<Subject, number>();
 
-  constructor(read: Read, nowMs: number) {
-    this.#source = read;
+  constructor(read: Read, nowMs: number, readText: ReadText | undefined) {
+    this.#read = read;
+    this.#readText = readText;
     this.#nowMs = nowMs;
   }
 
-  readonly #read: Read = <T>(path: string) => {
-    const answer = this.#answers.get(path) ?? this.#source(path);
-    this.#answers.set(path, answer);
-    return answer as Promise<T | undefined>;
-  };
+  lookup(subject: Subject): Lookup {
+    return this.#lookup(subject, [], subject.namespace);
+  }
 
   /** Gathers the facts about `subject`. `chain` lists the objects whose examination led to this one. */
   async about(subject: Subject, chain: readonly Subject[]): Promise<Facts> {
@@ -59,13 +70,16 @@ class Question {
     const look = { ...first, events };
     const facts: Facts = { subject, nowMs: this.#nowMs, object, isGone: object === undefined, events };
     if (object === undefined)
-      return isKind(subject, PODS)
-        ? { ...facts, object: await look.optional(this.#lastState(facts)) }
-        : facts;
+      return {
+        ...facts,
+        object: isKind(subject, PODS) ? await look.optional(this.#lastState(facts)) : undefined,
+        quota: subject.namespace === undefined ? undefined : await quotaFor(subject, look),
+      };
+    const stale = `nothing acts on ${subject.kind} ${subject.name} and its status may be out of date`;
     const rules = rulesFor(subject, object);
     const [related, noController] = await Promise.all([
       rules.gather === undefined ? {} : look.optional(rules.gather(object, look)),
-      rules.needsController === true ? look.optional(whyNoController(look, this.#nowMs)) : undefined,
+      rules.needsController === true ? look.optional(whyDown('controller-manager', stale, look)) : undefined,
     ]);
     return { ...facts, ...related, isIncomplete: related === undefined, noController };
   }
@@ -90,18 +104,20 @@ class Question {
 
   #lookup(subject: Subject, chain: readonly Subject[], namespace: string | undefined): Lookup {
     const within = (other: string | undefined) => this.#lookup(subject, chain, other);
-    const read = <T>(kind: Kind, path: string) =>
-      this.#read<T>(path).catch((error: unknown) => {
-        throw new Error(`cannot read ${kind.resource}: ${errorMessage(error)}`, { cause: error });
-      });
+    const failed = (what: string) => (error: unknown) => {
+      throw new Error(`cannot read ${what}: ${errorMessage(error)}`, { cause: error });
+    };
+    const read = <T>(kind: Kind, path: string) => this.#read<T>(path).catch(failed(kind.resource));
     const optional = <T>(reading: Promise<T>) =>
       reading.catch((error: unknown) => void this.unread.add(errorMessage(error)));
     const about = async (other: Subject) => {
       const isOther = (one: Subject) =>
         isKind(one, other) && one.name === other.name && one.namespace === other.namespace;
       if ([...chain, subject].some(isOther)) return undefined;
-      if (++this.#objectCount > OBJECTS_MAX)
-        return void this.unread.add(`stopped after ${OBJECTS_MAX} related objects`);
+      const [asked = subject] = chain;
+      const count = (this.#objectCounts.get(asked) ?? 0) + 1;
+      this.#objectCounts.set(asked, count);
+      if (count > OBJECTS_MAX) return void this.unread.add(`stopped after ${OBJECTS_MAX} related objects`);
       const facts = await this.about(other, [...chain, subject]);
       const found = find(facts);
       if (!facts.isGone && 'outcome' in found && found.outcome === 'unknown') this.doubts.add(found.summary);
@@ -124,6 +140,15 @@ class Question {
         return list.items ?? [];
       },
       optional,
+      isLive: this.#readText !== undefined,
+      text: async (what, path) => this.#readText?.(path).catch(failed(what)),
+      sockets: async (pod) => {
+        if (this.#readText === undefined) return undefined;
+        const found = await readSockets(this.#read, pod);
+        if ('sockets' in found) return found.sockets;
+        if (found.isError) this.unread.add(found.unknown);
+        return undefined;
+      },
       resources: async (required) => {
         const { resources, failures } = await discoverResources(this.#read);
         const failure = failures.find(
@@ -162,33 +187,4 @@ async function eventsOf(look: Lookup, object: AnyObject | undefined): Promise<Ev
   const uid = object?.metadata.uid ?? found[0]?.involvedObject.uid;
   // In events about a node, the kubelet uses the node's name as the uid.
   return found.filter(({ involvedObject }) => [undefined, uid, name].includes(involvedObject.uid));
-}
-
-/**
- * Returns an explanation if no controller manager is running. kubelab's controller managers appear as pods, but an upstream controller
- * manager is only visible through its Lease.
- */
-async function whyNoController(look: Lookup, nowMs: number): Promise<Explanation | undefined> {
-  const system = look.in('kube-system');
-  const pods = (await system.list<Pod>(PODS, { labelSelector: 'component=kube-controller-manager' })).filter(
-    isMemberPod,
-  );
-  const [first] = pods;
-  const isDown =
-    first === undefined
-      ? hasExpired(await system.get<Lease>(LEASES, 'kube-controller-manager'), nowMs)
-      : !pods.some(isPodReady);
-  if (!isDown) return undefined;
-  const { kind, name } = look.subject;
-  const member = first === undefined ? 'controller-manager-1' : memberOf(first);
-  return because(
-    'controller',
-    `No controller manager is running, so nothing acts on ${kind} ${name} and its status may be out of date.`,
-    [
-      first === undefined
-        ? 'Lease kube-system/kube-controller-manager has expired'
-        : `pod kube-system/${first.metadata.name} is not ready`,
-    ],
-    `Start it with \`kubelab start ${member}\`. \`kubelab status\` shows its state.`,
-  );
 }

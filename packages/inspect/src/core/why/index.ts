@@ -1,3 +1,5 @@
+export { renderScan, type Scan, type ScanFinding } from '../scan/report.ts';
+export { scan } from '../scan/scan.ts';
 export { type Diagnosis, diagnose, explain, renderDiagnosis, renderExplanation } from './explain.ts';
 export type { Explanation, Subject } from './facts.ts';
 export {
@@ -10,4 +12,13 @@ export {
   sharedHosts,
 } from './gateway-api.ts';
 export { gather } from './gather.ts';
-export { findKind, INGRESSES, kindNamed, pathOf, PODS, type Read } from './kinds.ts';
+export {
+  findKind,
+  INGRESSES,
+  kindNamed,
+  NAMESPACES,
+  pathOf,
+  PODS,
+  type Read,
+  type ReadText,
+} from './kinds.ts';

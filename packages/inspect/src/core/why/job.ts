@@ -24,7 +24,7 @@ import {
   unknown,
 } from './facts.ts';
 import { JOBS, PODS } from './kinds.ts';
-import { inTrouble, mostRestarted, ownedBy, selecting } from './pods.ts';
+import { inTrouble, lastRestarted, ownedBy, selecting } from './pods.ts';
 import { type Known, type Rules, subjectOf } from './rules.ts';
 
 const EXAMINED =
@@ -44,7 +44,7 @@ export const jobRules: Rules<Job, Rejected & { active: readonly Pod[] }> = {
     const unfinished = pods.filter(({ status }) => status?.phase !== 'Succeeded');
     return {
       active: pods.filter(isPodActive),
-      awaited: await look.about(PODS, inTrouble(unfinished) ?? mostRestarted(unfinished)),
+      awaited: await look.about(PODS, inTrouble(unfinished) ?? lastRestarted(unfinished)),
       ...(await gatherRejected(look.events[0]?.message, look)),
     };
   },

@@ -5,6 +5,9 @@ import type { Subject } from './facts.ts';
 /** Sends a GET request for an API path. Resolves to undefined if the resource does not exist. */
 export type Read = <T>(path: string) => Promise<T | undefined>;
 
+/** Like `Read`, for a response that is not JSON, such as a log. */
+export type ReadText = (path: string) => Promise<string | undefined>;
+
 export type Kind = Omit<Subject, 'namespace' | 'name'>;
 export type FoundKind = Kind & { isNamespaced: boolean };
 
@@ -17,6 +20,9 @@ export const NODES = builtIn('', 'nodes', 'Node');
 export const NAMESPACES = builtIn('', 'namespaces', 'Namespace');
 export const EVENTS = builtIn('', 'events', 'Event');
 export const SECRETS = builtIn('', 'secrets', 'Secret');
+export const CONFIG_MAPS = builtIn('', 'configmaps', 'ConfigMap');
+export const QUOTAS = builtIn('', 'resourcequotas', 'ResourceQuota');
+export const POD_METRICS = { ...builtIn('metrics.k8s.io', 'pods', 'PodMetrics'), version: 'v1beta1' };
 export const SERVICES = builtIn('', 'services', 'Service');
 export const CLAIMS = builtIn('', 'persistentvolumeclaims', 'PersistentVolumeClaim');
 export const VOLUMES = builtIn('', 'persistentvolumes', 'PersistentVolume');

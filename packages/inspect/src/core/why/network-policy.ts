@@ -129,12 +129,19 @@ export async function checkPolicies(
     const target = `${port.protocol ?? 'TCP'} port ${port.targetPort ?? port.port}`;
     const clients = client?.description ?? 'its clients';
     const edit = kubectlIn(metadata.namespace, 'edit', 'networkpolicy', names[0]);
-    return because(
+    const found = because(
       'network-policy',
       `NetworkPolicy ${some(names)} isolates ${which} of Service ${metadata.name}, and no rule admits ${clients} to ${target}.`,
       [`isolated pods: ${some(blocked.map(nameOf))}`, note],
       `Add an \`ingress\` rule that admits ${clients} to ${target}, in a new policy or with ${edit}.`,
     );
+    // Policies often open an application's port and leave its other ports closed.
+    const isPartial = blocked.every((pod) =>
+      isolating(policies, pod, 'Ingress')
+        .flatMap((policy) => policy.spec.ingress ?? [])
+        .some((rule) => ports.some((each) => each !== port && coversPort(rule, pod, each))),
+    );
+    return isPartial ? { ...found, weight: 'minor' } : found;
   }
   const examined = 'its endpoints, and the ports that the policies allow; no request was sent';
   if (restricted.length === 0)

@@ -1,6 +1,7 @@
 /** Explains why a node does not run pods. */
-import type { Lease, Node, Pod } from '@kubelab/api';
-import { getCondition, lacksCniPlugin } from '@kubelab/api/conditions';
+import type { Lease, Node } from '@kubelab/api';
+import { getCondition, isNodeReady, lacksCniPlugin } from '@kubelab/api/conditions';
+import { hasExpired, reviveStep, whyNoProxy } from './components.ts';
 import {
   because,
   conditionText,
@@ -33,10 +34,13 @@ const PRESSURES = new Map([
 export const INSTALL_CNI_STEP =
   'Install a CNI plugin such as Flannel or Calico, or check the pods of the installed one with `kubectl get pods -A -o wide`.';
 
-export const nodeRules: Rules<Node, { lease: Lease | undefined }> = {
-  gather: async ({ metadata }, look) => ({
-    lease: await look.optional(look.in('kube-node-lease').get<Lease>(LEASES, metadata.name)),
-  }),
+export const nodeRules: Rules<Node, { lease: Lease | undefined; noProxy: Explanation | undefined }> = {
+  async gather(node, look) {
+    const { name } = node.metadata;
+    const lease = await look.optional(look.in('kube-node-lease').get<Lease>(LEASES, name));
+    const isUp = isNodeReady(node) && !hasExpired(lease, look.nowMs);
+    return { lease, noProxy: isUp ? await look.optional(whyNoProxy(name, look)) : undefined };
+  },
   explain(facts) {
     const { object: node, lease } = facts;
     const { name } = node.metadata;
@@ -46,7 +50,7 @@ export const nodeRules: Rules<Node, { lease: Lease | undefined }> = {
       const answer = `${title(facts)} is still marked Ready, but its kubelet has stopped sending heartbeats.`;
       return because('node', answer, [`Lease last renewed at ${lease?.spec?.renewTime}`], reviveStep(name));
     }
-    const condition = whyUnderPressure(facts, node);
+    const condition = whyUnderPressure(facts, node) ?? facts.noProxy;
     if (condition !== undefined) return condition;
     if (node.spec?.unschedulable === true) {
       const next = `Uncordon it with ${kubectl(facts, 'uncordon', name)}.`;
@@ -122,24 +126,4 @@ function whyUnderPressure(facts: Facts, node: Node): Explanation | undefined {
     bad.map(conditionText),
     next,
   );
-}
-
-export function reviveStep(member: string, noun = 'it'): string {
-  const [start, resume, reconnect] = ['start', 'resume', 'reconnect'].map(
-    (verb) => `\`kubelab ${verb} ${member}\``,
-  );
-  return `Start ${noun} with ${start}. If \`kubelab status\` shows it as paused or cut off, use ${resume} or ${reconnect}.`;
-}
-
-/** Returns the name of the lab process that a pod in kube-system represents. */
-export function memberOf({ metadata }: Pod): string {
-  return metadata.annotations?.['kubelab.dev/member'] ?? metadata.name;
-}
-
-/** A tolerance for a late Lease renewal, and for a browser's clock skew. */
-const LEASE_SLACK_MS = 5000;
-
-export function hasExpired(lease: Lease | undefined, nowMs: number): boolean {
-  const { renewTime, leaseDurationSeconds = 0 } = lease?.spec ?? {};
-  return nowMs - Date.parse(renewTime ?? '') > leaseDurationSeconds * 1000 + LEASE_SLACK_MS;
 }

@@ -1,9 +1,11 @@
 /** Explains why a pod is not running, is stuck in Terminating, or no longer exists. */
 import type { NetworkPolicy, Node, Pod, PodTemplateSpec } from '@kubelab/api';
-import { getCondition } from '@kubelab/api/conditions';
+import { humanDuration } from '@kubelab/api/age';
+import { getCondition, isNodeReady } from '@kubelab/api/conditions';
 import { controllerOf } from '@kubelab/api/owners';
 import { isMemberPod, isPodReady, isPodTerminal, isTerminating } from '@kubelab/api/pods';
 import { withCniPlugin } from './cni-plugin.ts';
+import { memberOf, reviveStep } from './components.ts';
 import { whyContainer, whyEnded } from './container.ts';
 import { deletionRules } from './deletion.ts';
 import { whyEvicted } from './eviction.ts';
@@ -32,16 +34,11 @@ import {
   STATEFUL_SETS,
 } from './kinds.ts';
 import { restrictionOf } from './network-policy.ts';
-import { memberOf, reviveStep, whyNotReady } from './node.ts';
-import { lossWarning } from './pods.ts';
-import type { Known, Lookup, Rules } from './rules.ts';
+import { whyNotReady } from './node.ts';
+import { isFlapping, lossWarning, RECENT_MS, statusesOf } from './pods.ts';
+import { gatherPrograms, type Programs, withPrograms } from './program.ts';
+import { type Known, type Lookup, type Rules, subjectOf } from './rules.ts';
 import { gatherUnscheduled, type Unscheduled, whyUnscheduled } from './scheduling.ts';
-
-/**
- * A restart within this time is reported even if the container is running again, because a crash-looping container runs for part of the
- * time.
- */
-const RECENT_MS = 10 * 60_000;
 
 interface Owner extends AnyObject {
   readonly spec?: {
@@ -52,7 +49,7 @@ interface Owner extends AnyObject {
   readonly status?: { readonly updateRevision?: string };
 }
 
-interface Related extends Unscheduled {
+interface Related extends Unscheduled, Programs {
   /** The pod's owner. It is only fetched if the pod is not ready. */
   owner: Owner | undefined;
   /** True if the node could not be read, in which case it may still exist. */
@@ -69,14 +66,20 @@ export const podRules: Rules<Pod, Related> = {
     if (nodeName === undefined) return deletion ?? { owner, ...(await gatherUnscheduled(pod, owner, look)) };
     const read = await look.optional(look.cluster.get<Node>(NODES, nodeName).then((node) => ({ node })));
     const policies = await look.optional(look.list<NetworkPolicy>(NETWORK_POLICIES));
-    return { ...deletion, ...read, owner, policies, isNodeUnread: read === undefined };
+    const canAsk = read?.node !== undefined && isNodeReady(read.node) && pod.status?.phase !== 'Succeeded';
+    const inner = deletion ?? (canAsk ? await gatherPrograms(pod, look) : undefined);
+    return { ...inner, ...read, owner, policies, isNodeUnread: read === undefined };
   },
   explain(facts, awaited) {
     if (isTerminating(facts.object)) return whyTerminating(facts, awaited);
-    const own = withPolicies(facts, whyEvicted(facts) ?? whyPod(facts, awaited));
+    const own = withPolicies(
+      facts,
+      whyEvicted(facts) ?? withPrograms(facts, whyPod(facts, awaited), awaited),
+    );
     const found = facts.object.spec.hostNetwork === true ? own : withCniPlugin(facts.node, own);
     const owner = controllerOf(facts.object);
-    if (!isProblem(found) || ['starting', 'node'].includes(found.cause) || !isOutdated(facts)) return found;
+    if (!isProblem(found) || ['starting', 'node'].includes(found.cause) || found.weight || !isOutdated(facts))
+      return found;
     const answer = `${title(facts)} was created from an older template, and ${owner?.kind} ${owner?.name} does not replace it by itself.`;
     const remove = kubectl(facts, 'delete', 'pod', facts.subject.name);
     const next = `Delete it with ${remove}. Its replacement uses the current template.${lossWarning(facts.object)}`;
@@ -147,21 +150,25 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
   if (isMemberPod(pod)) {
     const represents = `${title(facts)} represents ${memberOf(pod)}, a process of the lab`;
     if (isPodReady(pod)) return healthy(`${represents}, which is running.`, 'its Ready condition');
-    return because(
+    const found = because(
       'member',
       `${represents}, which is not running.`,
       [conditionText(getCondition(pod.status?.conditions, 'Ready'))],
       reviveStep(memberOf(pod)),
     );
+    const name = memberOf(pod);
+    return name === pod.spec.nodeName
+      ? { ...found, culprit: { ...NODES, namespace: undefined, name } }
+      : found;
   }
-  const { phase, initContainerStatuses: init = [], containerStatuses: regular = [] } = pod.status ?? {};
+  const { phase } = pod.status ?? {};
   const logs = kubectl(facts, 'logs', pod.metadata.name);
   if (phase === 'Succeeded')
     return because('completed', `${title(facts)} has completed.`, ['phase Succeeded'], `Read ${logs}.`);
   if (pod.spec.nodeName === undefined) return whyUnscheduled(facts, awaited);
   const silent = phase === 'Failed' ? undefined : whyNodeIsSilent(facts);
   if (silent !== undefined) return silent;
-  const all = [...init, ...regular];
+  const all = statusesOf(pod);
   const unready = all.filter(({ ready }) => !ready).map((status) => whyContainer(facts, status));
   // In a pod that is never restarted, it is normal for a container to have exited successfully.
   const failed = all.find(({ state }) => (state?.terminated?.exitCode ?? 0) !== 0);
@@ -180,14 +187,25 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
     );
   }
   const worst =
-    unready.find(({ cause }) => cause !== 'starting' && cause !== 'completed') ??
-    unready.find(({ cause }) => cause === 'starting');
+    unready.find(({ cause, weight }) => cause !== 'starting' && cause !== 'completed' && !weight) ??
+    unready.find(({ cause }) => cause !== 'completed');
   if (worst !== undefined) return worst;
   if (!isPodReady(pod) && unready.length === 0) return whyNotReadyYet(facts);
+  const notes = [];
   for (const status of all) {
     const end = status.lastState?.terminated;
-    if (end !== undefined && facts.nowMs - Date.parse(end.finishedAt ?? '') < RECENT_MS)
-      return through(`${title(facts)} is running, but was restarted recently.`, whyEnded(facts, status, end));
+    const agoMs = facts.nowMs - Date.parse(end?.finishedAt ?? '');
+    if (end === undefined || !(agoMs < RECENT_MS)) continue;
+    const ended = whyEnded(facts, status, end);
+    // A single exit is often the result of a restarted node, or of a dependency that was not up yet.
+    const isRepeating = status.restartCount > 1 || ended.cause !== 'crash';
+    if (isRepeating && isFlapping(status, facts.nowMs))
+      return {
+        ...through(`${title(facts)} is running, but was restarted recently.`, ended),
+        container: ended.container,
+      };
+    const answer = `${ended.answer} That was ${humanDuration(Math.max(0, agoMs))} ago, and the pod is running now.`;
+    notes.push({ ...ended, cause: 'restart', answer });
   }
   const resize = getCondition(pod.status?.conditions, 'PodResizePending');
   if (resize?.status === 'True') {
@@ -201,10 +219,11 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
   }
   const state =
     unready.length === 0 ? 'is running and ready' : 'is running, and some of its containers have completed';
-  return healthy(
+  const clear = healthy(
     `${title(facts)} ${state}.`,
     "its containers, restarts and conditions, its node's Ready condition, and which NetworkPolicies select it; no request was sent",
   );
+  return { ...clear, notes };
 }
 
 function whyNotReadyYet(facts: Known<Pod>): Explanation {
@@ -230,7 +249,9 @@ function whyNodeIsSilent(facts: Known<Pod, Related>): Explanation | undefined {
       'Recreate the pod without that `nodeName`.',
     );
   const notReady = whyNotReady(node, 'the node');
-  return notReady && { ...notReady, answer: `${bound}, which is not ready.` };
+  return (
+    notReady && { ...notReady, answer: `${bound}, which is not ready.`, culprit: subjectOf(NODES, node) }
+  );
 }
 
 function whyTerminating(facts: Known<Pod, Related>, awaited?: Explanation): Finding {

@@ -1,5 +1,5 @@
 /** Finds an object's pods, and picks the pod to explain. */
-import type { Pod } from '@kubelab/api';
+import type { ContainerStatus, Pod } from '@kubelab/api';
 import { formatLabelSelector } from '@kubelab/api/labels';
 import { controllerOf } from '@kubelab/api/owners';
 import { isPodActive, isPodReady, isTerminating } from '@kubelab/api/pods';
@@ -32,15 +32,45 @@ export function inTrouble(pods: readonly Pod[]): string | undefined {
     .name;
 }
 
+/** How long a program may take to start before that counts as a problem. */
+export const START_MS = 60_000;
+/** How long a restart is mentioned. */
+export const RECENT_MS = 10 * 60_000;
+
+export function statusesOf({ status }: Pod): ContainerStatus[] {
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+}
+
+/** Returns NaN if the container is not running. */
+export function runMsOf({ state }: ContainerStatus, nowMs: number): number {
+  return nowMs - Date.parse(state?.running?.startedAt ?? '');
+}
+
 /**
- * Returns the name of the pod with the most restarts, if it has restarted more than once. This finds a crash-looping pod even if it happens
- * to be ready at the moment.
+ * Reports whether a running container is likely to fail again, because it has not yet run much longer than before
+ * its last restart. A crash-looping container is ready for part of the time.
  */
-export function mostRestarted(pods: readonly Pod[]): string | undefined {
-  const restarts = ({ status }: Pod) =>
-    Math.max(0, ...(status?.containerStatuses ?? []).map(({ restartCount }) => restartCount));
-  return pods.filter((pod) => restarts(pod) > 1).toSorted((a, b) => restarts(b) - restarts(a))[0]?.metadata
-    .name;
+export function isFlapping(status: ContainerStatus, nowMs: number): boolean {
+  const { startedAt, finishedAt, reason = '' } = status.lastState?.terminated ?? {};
+  const lastMs = Date.parse(finishedAt ?? '') - Date.parse(startedAt ?? '');
+  // The runtime does not know how a container exited if its node was restarted.
+  if (reason.endsWith('Unknown') || (lastMs > RECENT_MS && reason !== 'OOMKilled')) return false;
+  return runMsOf(status, nowMs) < Math.min(RECENT_MS, 2 * lastMs + 10_000);
+}
+
+/** Returns the name of the pod with the latest restart. */
+export function lastRestarted(pods: readonly Pod[]): string | undefined {
+  const timeOf = (pod: Pod) =>
+    Math.max(
+      0,
+      ...statusesOf(pod).map(({ lastState }) => Date.parse(lastState?.terminated?.finishedAt ?? '') || 0),
+    );
+  return pods.filter((pod) => timeOf(pod) > 0).toSorted((a, b) => timeOf(b) - timeOf(a))[0]?.metadata.name;
+}
+
+/** Returns the pod that stands for its healthy replicas. The oldest one has had the most time to start. */
+export function oldest(pods: readonly Pod[]): Pod | undefined {
+  return pods.toSorted((a, b) => newestFirst(b, a))[0];
 }
 
 /**

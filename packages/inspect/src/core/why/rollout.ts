@@ -24,7 +24,7 @@ import {
   waitThen,
 } from './facts.ts';
 import { CLAIMS, NODES, PODS, REPLICA_SETS } from './kinds.ts';
-import { inTrouble, lossWarning, mostRestarted, ownedBy, selecting } from './pods.ts';
+import { inTrouble, lastRestarted, lossWarning, oldest, ownedBy, selecting } from './pods.ts';
 import type { Known, Lookup, Rules } from './rules.ts';
 import { selectorStep } from './scheduling.ts';
 
@@ -66,7 +66,8 @@ export const rolloutRules: Rules<Workload, Related> = {
             /^(Stateful|Daemon)Set$/.test(kind) ||
             active.length < wanted,
         );
-    const pod = await look.about(PODS, inTrouble(relevant) ?? mostRestarted(active));
+    const sample = isComplete && look.isLive ? oldest(active)?.metadata.name : undefined;
+    const pod = await look.about(PODS, inTrouble(relevant) ?? lastRestarted(active) ?? sample);
     return {
       active,
       awaited:
@@ -79,7 +80,7 @@ export const rolloutRules: Rules<Workload, Related> = {
       ...(await gatherRejected(rejectionOf(workload, look.events)?.message, look)),
     };
   },
-  explain(facts, awaited) {
+  explain(facts, awaited, notes = []) {
     const { object: workload, subject } = facts;
     const { wanted, present, updated, available, isSeen, isComplete } = progressOf(subject.kind, workload);
     const counts = `pods: ${wanted} wanted, ${present} present, ${updated} up to date, ${available} available`;
@@ -99,8 +100,8 @@ export const rolloutRules: Rules<Workload, Related> = {
     const rejection = isComplete ? undefined : rejectionOf(workload, facts.events);
     if (rejection !== undefined && (subject.kind === 'Deployment' || present < wanted))
       return whyRejected(facts, 'pods', rejection.message, counts, rejection.text);
-    if (awaited !== undefined)
-      return through(`${title(facts)} is waiting for a pod.`, awaited, counts, deadline);
+    const waits = isComplete ? 'is available, but one of its pods has a problem' : 'is waiting for a pod';
+    if (awaited !== undefined) return through(`${title(facts)} ${waits}.`, awaited, counts, deadline);
     if (!isSeen) {
       const observed = workload.status?.observedGeneration ?? 'not set';
       const generations = `generation ${workload.metadata.generation}, observedGeneration ${observed}`;
@@ -119,10 +120,12 @@ export const rolloutRules: Rules<Workload, Related> = {
           : `is healthy: ${available} of ${wanted} pods are up to date and available`;
       const pause =
         paused === true ? ' It is paused, so changes to its template will not be rolled out.' : '';
-      return healthy(
-        `${title(facts)} ${state}.${pause}`,
+      const restart = notes.some(({ cause }) => cause === 'restart') ? ' A pod restarted recently.' : '';
+      const clear = healthy(
+        `${title(facts)} ${state}.${restart}${pause}`,
         "its replica counts and conditions, its pods' readiness and restarts, and the controller manager; not its network traffic",
       );
+      return { ...clear, notes };
     }
     const kept = updated < present ? whyOldPodsStay(facts, counts) : undefined;
     if (kept !== undefined) return kept;

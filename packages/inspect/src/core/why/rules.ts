@@ -1,5 +1,7 @@
 /** The interface for the rules of a kind. `all-rules.ts` lists the implementations. */
+import type { Pod } from '@kubelab/api';
 import type { DiscoveredResource } from '@kubelab/api/discovery';
+import type { ListeningSocket } from '../path/sockets.ts';
 import type { AnyObject, Explanation, Facts, Finding, Subject } from './facts.ts';
 import type { Kind } from './kinds.ts';
 
@@ -17,6 +19,12 @@ export interface Lookup {
   in(namespace: string | undefined): Lookup;
   get<T>(kind: Kind, name: string): Promise<T | undefined>;
   list<T = AnyObject>(kind: Kind, query?: Record<string, string>): Promise<T[]>;
+  /** False if only objects can be read, as in a recording. `text` and `sockets` then return undefined. */
+  readonly isLive: boolean;
+  /** Reads an API path as text. `what` names it in an error. */
+  text(what: string, path: string): Promise<string | undefined>;
+  /** Returns undefined if the pod's sockets are not known. A failed read is recorded, as with `optional`. */
+  sockets(pod: Pod): Promise<readonly ListeningSocket[] | undefined>;
   /**
    * Awaits a read that is allowed to fail. If it fails, the failure is recorded and the promise resolves with undefined. The rules still
    * run, but they can no longer report the object as healthy.
@@ -42,9 +50,9 @@ export interface Rules<T = AnyObject, R = unknown> {
   gather?(object: T, look: Lookup): Promise<Partial<R> & Pick<Facts, 'awaited' | 'node'>>;
   /**
    * Explains the object's state, without side effects. If the object is waiting for another object (`facts.awaited`) that has a problem,
-   * the `awaited` parameter explains that problem.
+   * the `awaited` parameter explains that problem. Otherwise, `notes` has that object's notes.
    */
-  explain(facts: Known<T, R>, awaited?: Explanation): Finding;
+  explain(facts: Known<T, R>, awaited?: Explanation, notes?: readonly Explanation[]): Finding;
 }
 
 /** A Service that an Ingress, a route, an APIService or a webhook sends requests to. */

@@ -5,7 +5,9 @@ import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
 import { controllerOf } from '@kubelab/api/owners';
 import { isPodReady, isTerminating } from '@kubelab/api/pods';
+import { compareQuantities } from '@kubelab/api/quantity';
 import { untolerated } from '@kubelab/api/tolerations';
+import { whyDown } from './components.ts';
 import {
   type AnyObject,
   because,
@@ -22,13 +24,17 @@ import {
 import { CLAIMS, DEPLOYMENTS, NODES, PODS } from './kinds.ts';
 import { INSTALL_CNI_STEP } from './node.ts';
 import { claimsOf, ownedBy, selecting } from './pods.ts';
-import type { Known, Lookup } from './rules.ts';
+import { withQuota } from './quota.ts';
+import { type Known, type Lookup, subjectOf } from './rules.ts';
 import { blocksScheduling } from './storage.ts';
 
 export interface Unscheduled {
   nodes: readonly Node[] | undefined;
+  noScheduler: Explanation | undefined;
   /** The Deployment that is rolling out the pod, and that Deployment's running pods from earlier templates. */
-  rollout: { readonly deployment: Deployment; readonly oldPods: readonly Pod[] } | undefined;
+  rollout:
+    | { readonly deployment: Deployment; readonly oldPods: readonly Pod[]; readonly isMakingRoom: boolean }
+    | undefined;
 }
 
 export async function gatherUnscheduled(
@@ -37,7 +43,10 @@ export async function gatherUnscheduled(
   look: Lookup,
 ): Promise<Unscheduled & Pick<Facts, 'awaited'>> {
   const claims = await Promise.all(claimsOf(pod).map((name) => look.optional(look.about(CLAIMS, name))));
+  const isDefault = pod.spec.schedulerName === 'default-scheduler';
+  const effect = `pod ${pod.metadata.name} stays Pending`;
   return {
+    noScheduler: isDefault ? await look.optional(whyDown('scheduler', effect, look)) : undefined,
     awaited: claims.find((claim) => claim !== undefined && blocksScheduling(claim)),
     nodes: await look.optional(look.cluster.list<Node>(NODES)),
     rollout: owner && (await look.optional(rolloutOf(owner, look))),
@@ -51,7 +60,14 @@ async function rolloutOf(set: AnyObject, look: Lookup): Promise<Unscheduled['rol
   if (deployment === undefined) return undefined;
   const pods = await look.list<Pod>(PODS, selecting(deployment.spec.selector));
   const isNew = ownedBy(set);
-  return { deployment, oldPods: pods.filter((pod) => !isNew(pod) && isPodReady(pod) && !isTerminating(pod)) };
+  const isMakingRoom = pods.some(
+    ({ metadata }) => Date.parse(metadata.deletionTimestamp ?? '') + 5000 > look.nowMs,
+  );
+  return {
+    deployment,
+    isMakingRoom,
+    oldPods: pods.filter((pod) => !isNew(pod) && isPodReady(pod) && !isTerminating(pod)),
+  };
 }
 
 export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanation): Explanation {
@@ -70,9 +86,21 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
   const verdict = scheduled && said('condition PodScheduled', scheduled.message);
   const obstacle =
     awaited !== undefined && awaited.object === undefined
-      ? because('claim', `${title(awaited)} does not exist.`, [], 'Create the claim, or correct its name.')
+      ? {
+          ...withQuota(
+            because(
+              'claim',
+              `${title(awaited)} does not exist.`,
+              [],
+              'Create the claim, or correct its name.',
+            ),
+            awaited.quota,
+          ),
+          culprit: awaited.subject,
+        }
       : claim;
   if (obstacle !== undefined) return through(`${title(facts)} is waiting for a volume.`, obstacle, verdict);
+  if (facts.noScheduler !== undefined) return facts.noScheduler;
   if (scheduled === undefined) {
     const { schedulerName = 'default-scheduler' } = pod.spec;
     const next =
@@ -95,10 +123,48 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
   }
   // Ignore the text after `preemption:`, which is about evicting other pods.
   const [reasons = ''] = (scheduled.message ?? '').split('preemption:');
-  return (
+  const found =
     whyOldPodsBlock(facts, reasons, verdict) ??
-    because('unschedulable', `${title(facts)} does not fit on any node.`, [verdict], stepsFor(facts, reasons))
-  );
+    because(
+      'unschedulable',
+      `${title(facts)} does not fit on any node.`,
+      [verdict, ...demands(facts, reasons)],
+      stepsFor(facts, reasons),
+    );
+  const allowed = candidates(facts);
+  if (allowed[0] !== undefined && allowed.every((node) => !isNodeReady(node) || node.spec?.unschedulable))
+    return { ...found, culprit: subjectOf(NODES, allowed[0]) };
+  return facts.rollout?.isMakingRoom === true && allowed.length > 0 ? { ...found, weight: 'pending' } : found;
+}
+
+/** Returns the settings of the pod and its nodes that the scheduler's reasons refer to. */
+function demands(facts: Known<Pod, Unscheduled>, reasons: string): (string | undefined)[] {
+  const { nodeSelector, affinity, containers } = facts.object.spec;
+  const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
+  const allowed = candidates(facts);
+  if (allowed.length === 0)
+    return [
+      nodeSelector && `nodeSelector: ${JSON.stringify(nodeSelector)}`,
+      required && `node affinity: ${JSON.stringify(required)}`,
+    ];
+  const closed = allowed.flatMap(({ metadata: { name }, spec }) => {
+    if (spec?.unschedulable === true) return `node ${name} is cordoned`;
+    const taint = untolerated(spec?.taints, facts.object.spec.tolerations, ['NoSchedule', 'NoExecute']);
+    return taint
+      ? `node ${name} has the taint ${taint.key}${taint.value ? `=${taint.value}` : ''}:${taint.effect}`
+      : [];
+  });
+  const lacking = [...reasons.matchAll(/Insufficient (\S*\w)/g)].map(([, resource = '']) => {
+    const requests = containers.flatMap(({ resources }) => resources?.requests?.[resource] ?? []).join(' + ');
+    const most = allowed
+      .map(({ status }) => status?.allocatable?.[resource] ?? 0)
+      .toSorted(compareQuantities)
+      .at(-1);
+    return requests === ''
+      ? undefined
+      : `${resource}: its containers request ${requests}, and the largest node has ${most} for all pods`;
+  });
+  return [...closed.slice(0, STEPS_MAX), ...lacking];
 }
 
 /**

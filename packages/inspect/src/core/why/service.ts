@@ -2,7 +2,9 @@
 import type { EndpointSlice, Pod, Service } from '@kubelab/api';
 import { isEndpointReady, SERVICE_NAME_LABEL } from '@kubelab/api/endpoints';
 import { labelSetMatcher } from '@kubelab/api/labels';
-import { isPodReady } from '@kubelab/api/pods';
+import { isMemberPod, isPodActive, isPodReady } from '@kubelab/api/pods';
+import { nearest } from '@kubelab/component-base/flags';
+import type { ListeningSocket } from '../path/sockets.ts';
 import {
   address,
   because,
@@ -14,6 +16,7 @@ import {
   type Finding,
   healthy,
   kubectl,
+  nameOf,
   some,
   through,
   title,
@@ -22,13 +25,20 @@ import {
 } from './facts.ts';
 import { PODS, SERVICES, SLICES } from './kinds.ts';
 import { checkPolicies } from './network-policy.ts';
-import { containerPorts, inTrouble, noPodsStep, selecting } from './pods.ts';
+import { containerPorts, inTrouble, noPodsStep, oldest, selecting } from './pods.ts';
+import { quotaFor, withQuota } from './quota.ts';
 import type { Backend, Known, Lookup, Rules } from './rules.ts';
+import { whyWrongPort } from './service-ports.ts';
 import { whyWorkloadLacksPods, workloadWith } from './workloads.ts';
 
 interface Related {
   slices: readonly EndpointSlice[];
   pods: readonly Pod[];
+  /** One ready pod, and its sockets. */
+  sample: Pod | undefined;
+  sockets: readonly ListeningSocket[] | undefined;
+  /** If the selector matches no pod: how the most similar pod differs. */
+  nearMiss: string | undefined;
   /** True if the Service is being examined as another object's backend, in which case it does not need an external address. */
   isBackend: boolean;
   /**
@@ -49,14 +59,16 @@ export const serviceRules: Rules<Service, Related> = {
     const related = { slices, pods, isBackend: !look.isAsked };
     if (isServed(service, slices, pods)) {
       const policy = look.isAsked ? await checkPolicies(service, service.spec?.ports ?? [], look) : undefined;
-      return { ...related, policy };
+      const sample = oldest(pods.filter((pod) => isPodActive(pod) && isPodReady(pod) && !isMemberPod(pod)));
+      return { ...related, policy, sample, sockets: sample && (await look.sockets(sample)) };
     }
     const selector = labelSetMatcher(service.spec?.selector);
     const awaited =
       'labelSelector' in query && pods.length === 0
         ? await workloadWith(({ metadata }) => selector.matches(metadata?.labels), look)
         : await look.about(PODS, inTrouble(pods));
-    return { ...related, awaited };
+    const others = 'labelSelector' in query && pods.length === 0 ? await look.list<Pod>(PODS) : [];
+    return { ...related, awaited, nearMiss: nearMiss(service, others) };
   },
   explain(facts, pod) {
     const { object: service, slices = [] } = facts;
@@ -68,21 +80,24 @@ export const serviceRules: Rules<Service, Related> = {
     const endpoints = slices.flatMap((slice) => slice.endpoints ?? []);
     const problem = facts.isBackend === true ? undefined : whyNoAddress(facts);
     if (problem !== undefined) return problem;
-    if (!isServed(service, slices, facts.pods)) return whyNoEndpoints(facts, pod);
+    if (!isServed(service, slices, facts.pods)) {
+      const found = whyNoEndpoints(facts, pod);
+      // Monitoring charts create headless Services for components that a cluster may not have.
+      const isSpare = service.spec?.clusterIP === 'None' && found.cause === 'selector' && !facts.nearMiss;
+      const isPartial = found.cause === 'port' && slices.some(({ ports }) => (ports ?? []).length > 0);
+      return isSpare || isPartial ? { ...found, weight: 'minor', isPartial } : found;
+    }
     if (Object.keys(service.spec?.selector ?? {}).length === 0)
       return unknown(
         `${title(facts)} has endpoints but no selector, so it is unknown whether the servers behind them work.`,
         'its ports and EndpointSlices; no request was sent',
       );
     const summary = `${title(facts)} is healthy: ${endpoints.filter(isEndpointReady).length} of ${endpoints.length} endpoints are ready.`;
-    return (
-      whyWrongPort(facts) ??
-      facts.policy ??
-      healthy(
-        summary,
-        "its selector, ports and endpoints, and its pods' ingress NetworkPolicies, but not its clients' egress; no request was sent",
-      )
-    );
+    const port = facts.sample && whyWrongPort(facts, facts.sample, facts.sockets);
+    // A closed port must not make the Service's working ports look broken.
+    if (port !== undefined && !(port.isPartial === true && port.weight === 'minor')) return port;
+    const examined = `its selector, ports and endpoints, ${facts.sockets ? "one pod's sockets, " : ''}and its pods' ingress NetworkPolicies, but not its clients' egress; no request was sent`;
+    return facts.policy ?? { ...healthy(summary, examined), notes: port === undefined ? [] : [port] };
   },
 };
 
@@ -118,24 +133,22 @@ function whyNoAddress(facts: Known<Service>): Explanation | undefined {
   return because('load-balancer', `${without}.`, [eventText(warning)], next);
 }
 
-/**
- * Explains a `targetPort` that the pods do not declare. Declaring ports is optional, so this only applies if the pods declare ports and the
- * Service targets none of them.
- */
-function whyWrongPort(facts: Known<Service, Related>): Explanation | undefined {
-  const declared = [...new Set(containerPorts(facts.pods).map(({ containerPort }) => containerPort))];
-  const targets = (facts.object.spec?.ports ?? []).map(({ targetPort, port }) => targetPort ?? port);
-  if (
-    declared.length === 0 ||
-    targets.length === 0 ||
-    targets.some((port) => typeof port === 'string' || declared.includes(port))
-  )
-    return undefined;
-  const answer = `${title(facts)} forwards to port ${targets.join(', ')}, which its pods do not declare, so connections probably fail.`;
-  const change = JSON.stringify([{ op: 'replace', path: '/spec/ports/0/targetPort', value: declared[0] }]);
-  const command = kubectl(facts, 'patch', address(facts), '--type=json', '-p', change);
-  const next = `Correct \`targetPort\`, for example with ${command}. If the pods do listen on that port, declare it.`;
-  return because('port', answer, [`container ports: ${some(declared.map(String))}`], next);
+/** Describes the pod whose labels differ from the selector in one label, preferring a similar value or name. */
+function nearMiss({ metadata, spec }: Service, pods: readonly Pod[]): string | undefined {
+  const wanted = Object.entries(spec?.selector ?? {});
+  const misses = pods.filter(isPodActive).flatMap((pod) => {
+    const { labels = {} } = pod.metadata;
+    const [[key, value] = ['', ''], ...more] = wanted.filter(([name, text]) => labels[name] !== text);
+    const own = key in labels ? key : Object.keys(labels).find((name) => labels[name] === value);
+    const actual = labels[own ?? ''];
+    const isSimilar =
+      actual && (value.includes(actual) || actual.includes(value) || nearest(value, [actual]));
+    const score =
+      (isSimilar ? 2 : 0) + Number(nameOf(pod).startsWith(metadata.name)) + Number(wanted.length > 1);
+    const text = `nearest pod: ${nameOf(pod)} ${own === undefined ? 'lacks' : `has ${own}=${actual} instead of`} ${key}=${value}`;
+    return more.length > 0 || score === 0 ? [] : { score, text };
+  });
+  return misses.toSorted((a, b) => b.score - a.score)[0]?.text;
 }
 
 /**
@@ -161,7 +174,12 @@ function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Expl
     const next = noPodsStep(facts);
     return (
       whyWorkloadLacksPods(facts, without, pod) ??
-      because('selector', `${without} because no pod has the labels that it selects.`, [selected], next)
+      because(
+        'selector',
+        `${without} because no pod has the labels that it selects.`,
+        [selected, facts.nearMiss],
+        next,
+      )
     );
   }
   const named = new Set(containerPorts(pods).map(({ name }) => name));
@@ -201,15 +219,17 @@ export async function gatherBackends(
   for (const { namespace, name = '', port } of backends) {
     const service = await look.in(namespace).get<Service>(SERVICES, name);
     const ports = service?.spec?.ports ?? [];
-    if (service === undefined)
-      return {
-        brokenBackend: because(
-          'service',
-          `Service ${namespace}/${name} does not exist.`,
-          [],
-          'Create the Service, or correct its name.',
-        ),
-      };
+    if (service === undefined) {
+      const names = (await look.in(namespace).list(SERVICES)).map(nameOf);
+      const similar = nearest(name, names);
+      const missing = because(
+        'service',
+        `Service ${namespace}/${name} does not exist.`,
+        [similar && `nearest Service: ${similar}`],
+        'Create the Service, or correct its name.',
+      );
+      return { brokenBackend: withQuota(missing, await quotaFor(SERVICES, look.in(namespace))) };
+    }
     if (
       service.spec?.type !== 'ExternalName' &&
       !ports.some((each) => each.port === port || each.name === port)

@@ -8,6 +8,7 @@ import type {
   StorageClass,
 } from '@kubelab/api';
 import { isNodeReady } from '@kubelab/api/conditions';
+import { formatLabelSelector, labelSelectorMatcher } from '@kubelab/api/labels';
 import { nodeSelectorMatcher } from '@kubelab/api/node-affinity';
 import { isTerminating } from '@kubelab/api/pods';
 import { compareQuantities } from '@kubelab/api/quantity';
@@ -42,6 +43,8 @@ interface Related {
   volumes: readonly PersistentVolume[];
 }
 type Claim = Known<PersistentVolumeClaim, Related>;
+
+const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
 export const claimRules: Rules<PersistentVolumeClaim, Related> = {
   needsController: true,
@@ -119,6 +122,7 @@ function classOf({ object, classes }: Claim): StorageClass | undefined {
 function waitsForPod(facts: Claim): boolean {
   const { metadata, spec } = facts.object;
   const hasNode = metadata.annotations?.['volume.kubernetes.io/selected-node'] !== undefined;
+  if (classOf(facts)?.provisioner === NO_PROVISIONER && nearestVolume(facts) !== undefined) return false;
   return classOf(facts)?.volumeBindingMode === 'WaitForFirstConsumer' && !hasNode && !spec?.volumeName;
 }
 
@@ -167,7 +171,12 @@ function whyNotBoundTo(facts: Claim, name: string, evidence: readonly (string | 
     );
   const next =
     "Make the volume's class, size, access modes and volume mode match the claim, or recreate the claim to match the volume.";
-  return because('claim', `${title(facts)} does not match volume ${name}.`, evidence, next);
+  return because(
+    'claim',
+    `${title(facts)} does not match volume ${name}.`,
+    [...evidence, ...differences(volume, facts.object).map((each) => `the volume ${each}`)],
+    next,
+  );
 }
 
 function whyNoVolume(facts: Claim, evidence: readonly (string | undefined)[]): Explanation {
@@ -185,12 +194,25 @@ function whyNoVolume(facts: Claim, evidence: readonly (string | undefined)[]): E
       volume.spec.claimRef.namespace === metadata.namespace,
   );
   const provisioner = classOf(facts)?.provisioner;
-  const isStatic = provisioner === undefined || provisioner === 'kubernetes.io/no-provisioner';
+  const isStatic = provisioner === undefined || provisioner === NO_PROVISIONER;
   if (earlier !== undefined && isStatic) return whyReserved(facts, earlier, evidence);
   const without = `${title(facts)} has no volume because`;
   const existing = `storage classes: ${some(classes.map(nameOf)) || 'none'}`;
   const create = 'a PersistentVolume whose class, size and access modes match the claim';
-  if (className !== '' && provisioner === undefined)
+  const near = isStatic ? nearestVolume(facts) : undefined;
+  // A class that only pairs claims with volumes needs no StorageClass object.
+  const isClassMissing =
+    className !== '' &&
+    provisioner === undefined &&
+    !volumes.some((each) => storageClassOf(each) === className);
+  if (near !== undefined && (!isClassMissing || near.differences.length === 1))
+    return because(
+      'claim',
+      `${without} ${isClassMissing ? `StorageClass ${className} does not exist` : 'no available volume matches it'}. The nearest volume, ${near.name}, ${near.differences.join(', and ')}.`,
+      evidence,
+      'Create a PersistentVolume that matches the claim, or recreate the claim to match an available volume.',
+    );
+  if (isClassMissing)
     return because(
       'claim',
       `${without} StorageClass ${className} does not exist.`,
@@ -221,6 +243,43 @@ function whyNoVolume(facts: Claim, evidence: readonly (string | undefined)[]): E
     [...evidence, existing],
     next,
   );
+}
+
+/** Returns what keeps a volume from being bound to a claim, as clauses about the volume. */
+function differences(volume: PersistentVolume, claim: PersistentVolumeClaim): string[] {
+  const { capacity, accessModes = [], volumeMode, claimRef } = volume.spec ?? {};
+  const { spec = {}, metadata } = claim;
+  const [size = '0', wanted = '0'] = [capacity?.['storage'], spec.resources?.requests?.['storage']];
+  const mode = spec.accessModes?.find((each) => !accessModes.includes(each));
+  const holder = claimRef && `${claimRef.namespace}/${claimRef.name}`;
+  const isOwn =
+    holder === `${metadata.namespace}/${metadata.name}` && (claimRef?.uid ?? metadata.uid) === metadata.uid;
+  return [
+    storageClassOf(volume) !== storageClassOf(claim) &&
+      `has the class "${storageClassOf(volume)}" instead of "${storageClassOf(claim)}"`,
+    compareQuantities(size, wanted) < 0 && `has ${size} instead of the requested ${wanted}`,
+    mode !== undefined && `has the access mode ${accessModes.join(', ')} instead of ${mode}`,
+    volumeMode !== spec.volumeMode && `has the volume mode ${volumeMode} instead of ${spec.volumeMode}`,
+    !labelSelectorMatcher(spec.selector ?? {}).matches(volume.metadata.labels) &&
+      `lacks the selected labels ${formatLabelSelector(spec.selector)}`,
+    holder !== undefined &&
+      !isOwn &&
+      `is ${volume.status?.phase === 'Bound' ? 'already bound to' : 'reserved for'} claim ${holder}`,
+  ].filter((each) => each !== false);
+}
+
+/** Finds the volume with the fewest differences, preferring the claim's class. Returns undefined if one matches. */
+function nearestVolume({ object, volumes = [] }: Claim) {
+  const isOther = (volume: PersistentVolume) => storageClassOf(volume) !== storageClassOf(object);
+  const [best] = volumes
+    .filter((volume) => !isOther(volume) || volume.spec?.claimRef === undefined)
+    .map((volume) => ({
+      name: nameOf(volume),
+      differences: differences(volume, object),
+      rank: Number(isOther(volume)),
+    }))
+    .toSorted((a, b) => a.rank - b.rank || a.differences.length - b.differences.length);
+  return best?.differences.length === 0 ? undefined : best;
 }
 
 function whyNotResized(facts: Claim): Explanation | undefined {

@@ -62,5 +62,6 @@ export function whyWorkloadLacksPods(
       `Check when it runs pods with ${kubectl(awaited, 'describe', address(awaited))}.`,
     );
   const next = `Scale it up with ${kubectl(awaited, 'scale', address(awaited), '--replicas=1')}.`;
-  return because('workload', `${lack} because ${title(awaited)} is scaled to 0 replicas.`, [], next);
+  const found = because('workload', `${lack} because ${title(awaited)} is scaled to 0 replicas.`, [], next);
+  return { ...found, culprit: awaited.subject };
 }

@@ -1,0 +1,140 @@
+/** Merges what a scan has seen into one finding per cause, and formats the result. */
+import { type Diagnosis, safe, sanitized } from '../why/explain.ts';
+import { type Explanation, some, type Subject } from '../why/facts.ts';
+import type { Level } from './triage.ts';
+
+export interface ScanFinding {
+  /** The object to repair. For a pod, this is its workload. */
+  readonly subject: Subject;
+  readonly explanation: Explanation;
+  /** The other objects that have a problem for this reason. */
+  readonly affected: readonly Subject[];
+}
+
+/** `explanation` is that of the first problem. */
+export interface Scan extends Diagnosis {
+  /** Undefined for all namespaces. */
+  readonly namespace: string | undefined;
+  /** The most serious first. */
+  readonly problems: readonly ScanFinding[];
+  /** Objects that are starting or terminating, and have not taken too long. */
+  readonly pending: readonly ScanFinding[];
+  /** States that may be intended or harmless. */
+  readonly notes: readonly ScanFinding[];
+}
+
+/** A cause, as seen from one examined object. */
+export interface Sighting extends Omit<ScanFinding, 'explanation'> {
+  readonly level: Level;
+  readonly found: Explanation;
+  /** True if the examined object has the fault itself, so that its explanation is the best one. */
+  readonly isDirect: boolean;
+}
+
+export function keyOf({ group, kind, namespace, name }: Subject): string {
+  return `${namespace}/${name}/${kind}.${group}`;
+}
+
+/** SCAN-1: merges the sightings of each cause. */
+function merge(sightings: readonly Sighting[]): ScanFinding[] {
+  // A node or component is down only once, whatever it causes.
+  const causes = Map.groupBy(sightings, ({ subject, found }) =>
+    [keyOf(subject), subject.kind === 'Node' || subject.kind === 'Pod' ? '' : found.cause].join(),
+  );
+  const findings = [...causes.values()].flatMap((same) => {
+    const best = same.find(({ isDirect }) => isDirect) ?? same[0];
+    if (best === undefined) return [];
+    const affected = new Map(same.flatMap((each) => each.affected).map((each) => [keyOf(each), each]));
+    affected.delete(keyOf(best.subject));
+    return { subject: best.subject, explanation: sanitized(best.found), affected: [...affected.values()] };
+  });
+  const isShared = ({ subject }: ScanFinding) =>
+    Number(subject.kind === 'Node' || subject.namespace === 'kube-system');
+  return findings.toSorted(
+    (a, b) =>
+      isShared(b) - isShared(a) ||
+      b.affected.length - a.affected.length ||
+      keyOf(a.subject).localeCompare(keyOf(b.subject)),
+  );
+}
+
+export function report(
+  sightings: readonly Sighting[],
+  { namespace, examined, unread }: Pick<Scan, 'namespace' | 'unread'> & { examined: string },
+): Scan {
+  const problems = merge(sightings.filter(({ level }) => level === 'problems'));
+  const named = new Set(problems.flatMap(({ subject, affected }) => [subject, ...affected]).map(keyOf));
+  const rest = (wanted: Level) =>
+    merge(sightings.filter(({ level, subject }) => level === wanted && !named.has(keyOf(subject))));
+  const pending = rest('pending');
+  const place = namespace === undefined ? 'the cluster' : `namespace ${namespace}`;
+  const doubt =
+    unread.length > 0
+      ? ', but it could not be fully examined'
+      : pending.length > 0
+        ? ' so far, but some changes are in progress'
+        : '';
+  const count = problems.length;
+  return {
+    outcome: count > 0 ? 'problem' : doubt === '' ? 'healthy' : 'unknown',
+    summary: safe(
+      count > 0
+        ? `Found ${count} problem${count === 1 ? '' : 's'} in ${place}.`
+        : `Found no problem in ${place}${doubt}.`,
+    ),
+    details: count > 0 ? [] : [`examined: ${examined}`],
+    unread: unread.map(safe),
+    explanation: problems[0]?.explanation,
+    namespace,
+    problems,
+    pending,
+    notes: rest('notes'),
+  };
+}
+
+const BRIEF_LINES_MAX = 10;
+
+export function renderScan({ summary, details, unread, namespace, problems, pending, notes }: Scan): string {
+  const label = (subject: Subject, within = namespace) =>
+    safe(
+      `${subject.kind} ${[undefined, within].includes(subject.namespace) ? '' : `${subject.namespace}/`}${subject.name}`,
+    );
+  const blocks = problems.map(({ subject, explanation: { answer, evidence, next }, affected }, index) => {
+    const pods = affected.filter(({ kind }) => kind === 'Pod');
+    const isCounted = pods.length > 1;
+    const names = affected
+      .filter(({ kind }) => !isCounted || kind !== 'Pod')
+      .map((each) => label(each, namespace ?? subject.namespace));
+    const affects = [some(names.toSorted()), isCounted && `${pods.length} pods`].filter(Boolean).join(', ');
+    const lines = [
+      answer,
+      ...evidence.map((line) => `  ${line}`),
+      affects && `Affects: ${affects}`,
+      `Next: ${next}`,
+    ];
+    return [`${index + 1}. ${label(subject)}`, ...lines.filter(Boolean).map((line) => `   ${line}`)];
+  });
+  const brief = ({ subject, explanation: { answer, evidence } }: ScanFinding) =>
+    [
+      `${namespace === undefined && subject.namespace ? `${subject.namespace}: ` : ''}${answer}`,
+      ...evidence.filter((line) => line.startsWith('log: ')).slice(-1),
+    ].join('\n    ');
+  const section = (heading: string, lines: readonly string[]) => {
+    const more =
+      lines.length > BRIEF_LINES_MAX
+        ? [`and ${lines.length - BRIEF_LINES_MAX} more, which -o json lists`]
+        : [];
+    return lines.length === 0
+      ? []
+      : [[heading, ...[...lines.slice(0, BRIEF_LINES_MAX), ...more].map((line) => `  ${line}`)]];
+  };
+  return [
+    [summary, ...details.map((line) => `  ${line}`)],
+    ...blocks,
+    ...section('In progress:', pending.map(brief)),
+    ...section('Notes, which may be harmless:', notes.map(brief)),
+    ...section('Not examined:', unread),
+  ]
+    .map((lines) => `${lines.join('\n')}\n`)
+    .join('\n');
+}

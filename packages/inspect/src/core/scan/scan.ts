@@ -1,0 +1,135 @@
+/** Finds the problems in a namespace or in the whole cluster, with the same rules that explain a single object. */
+import type { Node, Pod } from '@kubelab/api';
+import { discoverResources } from '@kubelab/api/discovery';
+import { controllerOf } from '@kubelab/api/owners';
+import { isMemberPod } from '@kubelab/api/pods';
+import { Semaphore } from '@kubelab/component-base/semaphore';
+import { whyDown } from '../why/components.ts';
+import { find } from '../why/explain.ts';
+import { type Facts, isProblem, type Subject } from '../why/facts.ts';
+import { Question, remembering } from '../why/gather.ts';
+import * as kinds from '../why/kinds.ts';
+import { type Lookup, subjectOf } from '../why/rules.ts';
+import { type Entry, foundationOf, groupsOf, isScanned } from './inventory.ts';
+import { keyOf, report, type Scan, type Sighting } from './report.ts';
+import { type Collection, snapshot } from './snapshot.ts';
+import { levelOf, rootOf } from './triage.ts';
+
+const { isKind, NAMESPACES, NODES, PODS } = kinds;
+
+const AT_ONCE = 16;
+/** The number of ready containers whose logs are read. The logs of failing containers are always read. */
+const READY_LOGS_MAX = 100;
+
+/**
+ * Scans `namespace`, or all namespaces if it is undefined. Rejects if the namespace does not exist or the API
+ * does not respond. Without `readText`, it reads only objects, and no logs, sockets or metrics.
+ */
+export async function scan(
+  source: kinds.Read,
+  namespace: string | undefined,
+  nowMs: number,
+  readText?: kinds.ReadText,
+): Promise<Scan> {
+  const remembered = remembering(source);
+  const { resources, failures } = await discoverResources(remembered);
+  const scanned = resources.filter((kind) => isScanned(kind, namespace));
+  const related = [kinds.EVENTS, kinds.SLICES, kinds.NETWORK_POLICIES, kinds.POD_METRICS];
+  const read = remembering(
+    snapshot(remembered, [
+      ...[...scanned, ...related].map((kind): Collection => [kind, namespace]),
+      [NODES, undefined],
+      [kinds.LEASES, 'kube-node-lease'],
+    ]),
+  );
+  let readyLogs = 0;
+  const limited: kinds.ReadText = async (path) =>
+    path.includes('sinceSeconds') && ++readyLogs > READY_LOGS_MAX ? undefined : readText?.(path);
+  const question = new Question(read, nowMs, readText && remembering(limited));
+  const own = { ...NAMESPACES, namespace: undefined, name: namespace ?? '' };
+  const look = question.lookup(own).in(namespace);
+  const isMissing = async () => (await look.cluster.get(NAMESPACES, own.name)) === undefined;
+  if (namespace !== undefined && (await look.optional(isMissing())))
+    throw new Error(`Namespace ${namespace} not found`);
+
+  const lists = scanned.map(async (kind) =>
+    ((await look.optional(look.list(kind))) ?? []).map((object) => ({
+      subject: subjectOf(kind, object),
+      object,
+    })),
+  );
+  const entries = (await Promise.all(lists)).flat();
+  const nodes = (await look.optional(look.cluster.list<Node>(NODES))) ?? [];
+  const pods = entries.filter(({ subject }) => isKind(subject, PODS)).map(({ object }) => object as Pod);
+  const around = namespace === undefined ? [] : [own, ...(await foundationOf(pods, nodes, look))];
+  const groups = [...around.map((subject) => [subject]), ...(await groupsOf(entries, nodes, look))];
+  const workloadOf = workloadFinder(entries);
+  const turns = new Semaphore(AT_ONCE);
+  const examine = async (group: readonly Subject[]) => {
+    const facts = group[0] && (await look.optional(question.about(group[0], [])));
+    return facts === undefined || facts.isGone ? [] : sightingsOf(facts, group, workloadOf);
+  };
+  const sightings = await Promise.all([
+    components(look),
+    ...groups.map((group) => turns.run(() => examine(group))),
+  ]);
+  const logs =
+    readyLogs > READY_LOGS_MAX ? `logs (of ${READY_LOGS_MAX} of ${readyLogs} ready containers)` : 'logs';
+  return report(sightings.flat(), {
+    namespace,
+    examined: `${entries.length} object${entries.length === 1 ? '' : 's'} with their ${readText ? `events, ${logs} and listening ports` : 'events'}, the nodes and the control plane; no request was sent to an application`,
+    unread: [
+      ...failures.map((each) => `cannot discover ${each.groupVersion}: ${each.message}`),
+      ...question.unread,
+    ],
+  });
+}
+
+async function components(look: Lookup): Promise<Sighting[]> {
+  const all = [
+    await look.optional(
+      whyDown('controller-manager', 'workloads, Services and claims are not kept up to date', look),
+    ),
+    await look.optional(whyDown('scheduler', 'new pods stay Pending', look)),
+  ];
+  return all.flatMap((found) =>
+    found?.culprit ? { level: 'problems', subject: found.culprit, found, affected: [], isDirect: true } : [],
+  );
+}
+
+/** Returns a function that finds the workload that a user would edit to change an object. */
+function workloadFinder(entries: readonly Entry[]): (subject: Subject) => Subject {
+  const byKey = new Map(entries.map((entry) => [keyOf(entry.subject), entry.object]));
+  const ownerOf = (subject: Subject) => {
+    const object = byKey.get(keyOf(subject));
+    const owner = object && /^(Pod|ReplicaSet|Job)$/.test(subject.kind) ? controllerOf(object) : undefined;
+    const kind = kinds.WORKLOADS.find((each) => each.kind === owner?.kind);
+    return kind && owner ? { ...kind, namespace: subject.namespace, name: owner.name } : subject;
+  };
+  return (subject) => ownerOf(ownerOf(subject));
+}
+
+function sightingsOf(
+  facts: Facts,
+  group: readonly Subject[],
+  workloadOf: (of: Subject) => Subject,
+): Sighting[] {
+  const own = find(facts);
+  const workload = workloadOf(facts.subject);
+  if (!isProblem(own))
+    return (('notes' in own && own.notes) || []).map((found) => ({
+      level: 'notes',
+      subject: workload,
+      found,
+      affected: [],
+      isDirect: true,
+    }));
+  const root = rootOf({ facts, found: own });
+  // The advice for a failed Job adds how to run it again.
+  const found = facts.subject.kind === 'Job' ? { ...root.found, next: own.next } : root.found;
+  const subject = found.culprit ?? workloadOf(root.facts.subject);
+  const isDirect = root.facts === facts && found.culprit === undefined;
+  const isStandIn = isKind(facts.subject, PODS) && isMemberPod(facts.object as Pod);
+  const affected = isStandIn || isKind(facts.subject, NAMESPACES) ? [] : [workload, ...group];
+  return [{ level: levelOf(root, facts), subject, found, affected, isDirect }];
+}

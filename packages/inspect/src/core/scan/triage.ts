@@ -1,0 +1,65 @@
+/** Follows an explanation to its cause, and decides whether that cause is a reason for alarm. */
+import type { DaemonSet, Pod, Service } from '@kubelab/api';
+import { controllerOf } from '@kubelab/api/owners';
+import { find } from '../why/explain.ts';
+import { type Explanation, type Facts, isProblem } from '../why/facts.ts';
+import { conditionsIn } from '../why/other.ts';
+import { START_MS } from '../why/pods.ts';
+
+export type Level = 'problems' | 'pending' | 'notes';
+
+export interface Link {
+  readonly facts: Facts;
+  readonly found: Explanation;
+}
+
+/** Returns the object at the end of the chain of objects that wait for each other. */
+export function rootOf(link: Link): Link {
+  const { awaited } = link.facts;
+  const inner = awaited && find(awaited);
+  if (awaited === undefined || !isProblem(inner)) return link;
+  const isPassedOn = link.found.sentences?.[1] === (inner.sentences?.[1] ?? inner.answer);
+  return isPassedOn ? rootOf({ facts: awaited, found: inner }) : link;
+}
+
+/** States, as `Kind/cause`, that block something but are usually chosen on purpose. */
+const INTENDED =
+  /\/(suspended|strategy|unused|cordoned|concurrency)$|^(PodDisruptionBudget|ResourceQuota)\/(?!overlap|finalizer)|^(PersistentVolume\/released|PersistentVolumeClaim\/workload|HorizontalPodAutoscaler\/limit|Gateway\/route)$/;
+/** Causes that a controller normally resolves soon after the object has changed. */
+const BRIEF = ['finalizer', 'metrics', 'condition', 'readiness-gate', 'api-group', 'controller'];
+/** Ways in which pods are removed during normal operation. */
+const ROUTINE = ['drain', 'preemption', 'node-shutdown', 'taint'];
+/** Kinds that send requests to a Service, so that a fault of the Service cannot be intended. */
+const CLIENTS = /^(Pod|Ingress|\w+Route)$/;
+
+/** SCAN-2: `asked` is the object that was examined, and the link is the root of its problem. */
+export function levelOf({ facts, found }: Link, asked: Facts): Level {
+  const { subject, object, nowMs } = facts;
+  const { cause, weight, whenOverdue } = found;
+  if (found.culprit?.namespace === 'kube-system' && cause === 'controller') return 'problems';
+  if (INTENDED.test(`${subject.kind}/${cause}`)) return 'notes';
+  if (weight === 'pending' || whenOverdue !== undefined) return 'pending';
+  if (subject.kind === 'Service') {
+    // Endpoints follow their pods with a delay, however old the Service is.
+    if (cause === 'controller') return 'pending';
+    if (CLIENTS.test(asked.subject.kind) && found.isPartial !== true) return 'problems';
+    // An operator creates Services for roles that no pod may have, and scales workloads to zero.
+    if (['selector', 'workload'].includes(cause) && controllerOf(object as Service) !== undefined)
+      return 'notes';
+  }
+  if (weight === 'minor') return 'notes';
+  if (subject.kind === 'Pod' && ROUTINE.includes(cause) && controllerOf(object as Pod) !== undefined)
+    return 'notes';
+  const system =
+    cause === 'no-nodes' && (object as DaemonSet).spec.template.spec?.nodeSelector?.['kubernetes.io/os'];
+  if (system === 'windows') return 'notes';
+  if (!BRIEF.includes(cause)) return 'problems';
+  const { creationTimestamp, deletionTimestamp } = object?.metadata ?? {};
+  const times = [
+    creationTimestamp,
+    deletionTimestamp,
+    ...conditionsIn(object).map((each) => each.lastTransitionTime),
+  ];
+  const patienceMs = cause === 'finalizer' ? START_MS / 4 : START_MS;
+  return times.some((time) => nowMs - Date.parse(time ?? '') < patienceMs) ? 'pending' : 'problems';
+}

@@ -1,0 +1,117 @@
+/** Finds the Service addresses in a container's configuration, and checks that they exist. */
+import type { ConfigMap, Pod, Service } from '@kubelab/api';
+import { labelSetMatcher } from '@kubelab/api/labels';
+import { nearest } from '@kubelab/component-base/flags';
+import { because, type Explanation, nameOf, some, type Subject } from './facts.ts';
+import { CONFIG_MAPS, SERVICES } from './kinds.ts';
+import { errorsIn, quote } from './logs.ts';
+import { quotaFor, withQuota } from './quota.ts';
+import { type Lookup, subjectOf } from './rules.ts';
+
+type Container = Pod['spec']['containers'][number];
+
+interface Address {
+  /** Where the address is set, such as `variable DB_URL`. The value is never shown, because it can hold a password. */
+  readonly source: string;
+  readonly host: string;
+  readonly port: number | undefined;
+}
+
+const URLS =
+  /\b(https?|wss?|grpc|tcp|[a-z]{2,20}(?=:\/\/[^\s/]+:\d)):\/\/(?:[^\s/@]+@)?([a-z][a-z\d.-]*)(?::(\d+))?(?=$|[\s/?,;"')])/g;
+const ADDRESS_VARIABLE = /(^|_)(HOST|ADDR|ADDRESS|ENDPOINT|URL|URI)$/i;
+const DEFAULT_PORTS: Readonly<Record<string, number>> = { http: 80, https: 443 };
+
+async function addressesOf({ env = [], envFrom = [], command = [], args = [] }: Container, look: Lookup) {
+  const dataOf = async (name = '') => (name && (await look.get<ConfigMap>(CONFIG_MAPS, name))?.data) || {};
+  const variables = new Map<string, string | undefined>();
+  for (const { configMapRef, prefix = '' } of envFrom)
+    for (const [key, value] of Object.entries(await dataOf(configMapRef?.name)))
+      variables.set(prefix + key, value);
+  for (const { name, value, valueFrom: { configMapKeyRef: reference } = {} } of env)
+    variables.set(name, reference === undefined ? value : (await dataOf(reference.name))[reference.key]);
+  const urlsIn = (source: string, text: string): Address[] =>
+    [...text.matchAll(URLS)].map(([, scheme = '', host = '', port]) => ({
+      source,
+      host,
+      port: Number(port) || DEFAULT_PORTS[scheme],
+    }));
+  const named = [...variables].flatMap(([name, value = '']) => {
+    const [, host, port] = /^([a-z][a-z\d.-]*)(?::(\d{2,5}))?$/.exec(value) ?? [];
+    const isAddress = ADDRESS_VARIABLE.test(name) || (port !== undefined && !/IMAGE/i.test(name));
+    if (host === undefined || !isAddress) return urlsIn(`variable ${name}`, value);
+    const separate = name.endsWith('_HOST') ? variables.get(name.replace(/HOST$/, 'PORT')) : undefined;
+    return { source: `variable ${name}`, host, port: Number(port ?? separate) || undefined };
+  });
+  return [...named, ...urlsIn('its command', [...command, ...args].join(' '))];
+}
+
+export interface Addresses {
+  /** The addresses that cannot work. Each answer is a clause about the container. */
+  readonly wrong: Explanation[];
+  /** The existing Services that errors in the log mention. */
+  readonly failing: Subject[];
+}
+
+export async function checkAddresses(
+  pod: Pod,
+  container: Container,
+  log: readonly string[],
+  look: Lookup,
+): Promise<Addresses> {
+  const { hostname, hostAliases = [] } = pod.spec;
+  const local = [
+    'localhost',
+    'true',
+    'false',
+    nameOf(pod),
+    hostname,
+    ...hostAliases.flatMap(({ hostnames }) => hostnames),
+  ];
+  const errors = errorsIn(log);
+  const mention = (word = '') => errors.findLast((line) => line.match(/\w[\w.-]*\w/g)?.includes(word));
+  const found: Addresses = { wrong: [], failing: [] };
+  for (const { source, host, port } of await addressesOf(container, look)) {
+    const [, name, namespace = pod.metadata.namespace, suffix] =
+      /^([^.]+)(?:\.([^.]+)(\.svc(?:\..+)?)?)?$/.exec(host) ?? [];
+    if (name === undefined || local.includes(host)) continue;
+    const services = await look.in(namespace).list<Service>(SERVICES);
+    // `a.b` is a name on the internet, unless `b` is a namespace with Services.
+    if (name !== host && suffix === undefined && services.length === 0) continue;
+    const service = services.find((each) => nameOf(each) === name);
+    const line = mention(host) ?? mention(service?.spec?.clusterIP);
+    const uses = `has the address ${host}${port === undefined ? '' : `:${port}`} in ${source}`;
+    const evidence = quote(line === undefined ? [] : [line]);
+    const { clusterIP = 'None', ports = [], selector } = service?.spec ?? {};
+    if (service === undefined) {
+      const missing = await whyMissing(namespace, name, services, look.in(namespace));
+      const answer = `${uses}, but namespace ${namespace} has no Service ${name}`;
+      // Charts often set the addresses of optional services that the program never uses.
+      const weight = line === undefined ? missing.weight : undefined;
+      found.wrong.push({ ...missing, answer, evidence: [...evidence, ...missing.evidence], weight });
+    } else if (clusterIP !== 'None' && port !== undefined && !ports.some((each) => each.port === port)) {
+      const answer = `${uses}, but Service ${name} only has port ${some(ports.map((each) => `${each.port}`))}`;
+      const next = "Use the Service's `port` in the address, or add that port to the Service.";
+      found.wrong.push(because('address', answer, evidence, next));
+    } else if (line !== undefined && !(selector && labelSetMatcher(selector).matches(pod.metadata.labels)))
+      found.failing.push(subjectOf(SERVICES, service));
+  }
+  return found;
+}
+
+async function whyMissing(
+  namespace: string | undefined,
+  name: string,
+  services: readonly Service[],
+  look: Lookup,
+): Promise<Explanation> {
+  const names = services.map(nameOf);
+  const all = await look.optional(look.cluster.list(SERVICES, { fieldSelector: `metadata.name=${name}` }));
+  const elsewhere = all?.length === 1 ? `${name}.${all[0]?.metadata.namespace}` : undefined;
+  const similar = (name.length > 3 ? nearest(name, names) : undefined) ?? elsewhere;
+  const next = `Correct the address${similar === undefined ? '' : ` (did you mean ${similar}?)`}, or create the Service.`;
+  const missing = because('address', '', [`Services: ${some(names) || 'none'}`], next);
+  const quota = await quotaFor(SERVICES, look);
+  const culprit = quota && { ...SERVICES, namespace, name };
+  return { ...withQuota(missing, quota), culprit, weight: similar === undefined ? 'minor' : undefined };
+}

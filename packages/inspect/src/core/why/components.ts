@@ -1,0 +1,79 @@
+/** Checks the components that every namespace depends on. */
+import type { Lease, Pod } from '@kubelab/api';
+import { builtInContainer, isMemberPod, isPodReady } from '@kubelab/api/pods';
+import { errorMessage } from '@kubelab/component-base/errors';
+import { because, type Explanation } from './facts.ts';
+import { LEASES, PODS } from './kinds.ts';
+import { type Lookup, subjectOf } from './rules.ts';
+
+/**
+ * Returns an explanation if no replica of the component works. kubelab's components appear as pods, but an
+ * upstream one, or one that hangs, is only visible through its Lease.
+ */
+export async function whyDown(
+  component: 'scheduler' | 'controller-manager',
+  effect: string,
+  look: Lookup,
+): Promise<Explanation | undefined> {
+  const system = look.in('kube-system');
+  const name = `kube-${component}`;
+  const pods = (await system.list<Pod>(PODS, { labelSelector: `component=${name}` })).filter(isMemberPod);
+  const [first] = pods;
+  const isStopped = first !== undefined && !pods.some(isPodReady);
+  if (!isStopped && !hasExpired(await system.get<Lease>(LEASES, name), look.nowMs)) return undefined;
+  const found = because(
+    component === 'scheduler' ? 'scheduler' : 'controller',
+    `No ${component.replace('-', ' ')} is running, so ${effect}.`,
+    [
+      isStopped
+        ? `pod kube-system/${first.metadata.name} is not ready`
+        : `Lease kube-system/${name} has expired`,
+    ],
+    reviveStep(first === undefined ? `${component}-1` : memberOf(first)),
+  );
+  return {
+    ...found,
+    culprit: first === undefined ? { ...LEASES, namespace: 'kube-system', name } : subjectOf(PODS, first),
+  };
+}
+
+/** Asks kubelab's kube-proxy on a node for its health, because a proxy that hangs changes no object. */
+export async function whyNoProxy(node: string, look: Lookup): Promise<Explanation | undefined> {
+  if (!look.isLive) return undefined;
+  const pods = await look.in('kube-system').list<Pod>(PODS, { labelSelector: 'k8s-app=kube-proxy' });
+  const pod = pods.find(({ spec }) => spec.nodeName === node);
+  if (pod === undefined || !isPodReady(pod) || !(isMemberPod(pod) || builtInContainer(pod))) return undefined;
+  const check = (host: string) => look.text('healthz', `/api/v1/nodes/${host}/proxy/healthz`);
+  // If the kubelet cannot be asked either, a failure says nothing about the proxy.
+  const [, failure] = await Promise.all([
+    check(node),
+    check(`${node}:10256`).then(() => undefined, errorMessage),
+  ]);
+  if (failure === undefined) return undefined;
+  return because(
+    'kube-proxy',
+    `kube-proxy on node ${node} fails its health check, so changes to Services do not take effect there.`,
+    [failure],
+    `Restart the node with \`kubelab stop ${node}\` and \`kubelab start ${node}\`.`,
+  );
+}
+
+export function reviveStep(member: string, noun = 'it'): string {
+  const [start, resume, reconnect] = ['start', 'resume', 'reconnect'].map(
+    (verb) => `\`kubelab ${verb} ${member}\``,
+  );
+  return `Start ${noun} with ${start}. If \`kubelab status\` shows it as paused or cut off, use ${resume} or ${reconnect}.`;
+}
+
+/** Returns the name of the lab process that a pod in kube-system represents. */
+export function memberOf({ metadata }: Pod): string {
+  return metadata.annotations?.['kubelab.dev/member'] ?? metadata.name;
+}
+
+/** A tolerance for a late Lease renewal, and for a browser's clock skew. */
+const LEASE_SLACK_MS = 5000;
+
+export function hasExpired(lease: Lease | undefined, nowMs: number): boolean {
+  const { renewTime, leaseDurationSeconds = 0 } = lease?.spec ?? {};
+  return nowMs - Date.parse(renewTime ?? '') > leaseDurationSeconds * 1000 + LEASE_SLACK_MS;
+}

@@ -1,0 +1,81 @@
+/** Tells apart the reasons for which a probe fails: its port, protocol, path or timeout, or a slow start. */
+import type { Pod } from '@kubelab/api';
+import { isLoopback, type ListeningSocket, socketText } from '../path/sockets.ts';
+import { some } from './facts.ts';
+
+export type ProbeType = 'liveness' | 'readiness' | 'startup';
+
+export interface ProbeFault {
+  readonly reason: string;
+  readonly next: string;
+  /** True if the probe would also fail after the program has finished starting. */
+  readonly isMistake: boolean;
+}
+
+const OTHER_PROTOCOL =
+  /malformed HTTP|Parse Error|HTTP response to HTTPS|tls: |wrong version number|not implement the grpc/;
+
+/** `failure` is the message of the kubelet's event. `sockets` is undefined if they are not known. */
+export function probeFault(
+  container: Pod['spec']['containers'][number] | undefined,
+  type: ProbeType,
+  failure: string,
+  sockets: readonly ListeningSocket[] | undefined,
+): ProbeFault | undefined {
+  const field = `${type}Probe` as const;
+  const { httpGet, tcpSocket, grpc, timeoutSeconds = 1, ...times } = container?.[field] ?? {};
+  const given = (httpGet ?? tcpSocket ?? grpc)?.port;
+  const fault = (isMistake: boolean, reason: string, next: string) => ({ isMistake, reason, next });
+  if (given === undefined) return undefined;
+  const declared = container?.ports ?? [];
+  const port = typeof given === 'number' ? given : declared.find(({ name }) => name === given)?.containerPort;
+  const correct = `Correct the port in \`${field}\`.`;
+  if (port === undefined) return fault(true, `The container has no port named ${given}.`, correct);
+  if (OTHER_PROTOCOL.test(failure))
+    return fault(
+      true,
+      `The probe uses ${httpGet === undefined ? 'gRPC' : (httpGet.scheme ?? 'HTTP')}, but port ${port} responds in another protocol.`,
+      `Use the program's protocol in \`${field}\`: \`httpGet\` with the right \`scheme\`, \`grpc\` or \`tcpSocket\`.`,
+    );
+  const code = /statuscode: (40[1345])/.exec(failure)?.[1];
+  if (code !== undefined)
+    return fault(
+      true,
+      `The program responds to the path ${httpGet?.path} with ${code}.`,
+      `Correct the path in \`${field}\`.`,
+    );
+  if (/deadline exceeded/.test(failure) && grpc === undefined)
+    return fault(
+      false,
+      `Its timeout is ${timeoutSeconds} s.`,
+      `Raise \`${field}.timeoutSeconds\`, or find out what slows the program.`,
+    );
+  if (!/refused|failed to connect/.test(failure)) return undefined;
+  const tcp = (sockets ?? []).filter(({ protocol }) => protocol === 'TCP');
+  const same = tcp.filter((socket) => socket.port === port);
+  const isDeclared = declared.some(({ containerPort }) => containerPort === port);
+  const uses = `The probe uses port ${port}, but`;
+  if (same.length > 0 && same.every(({ address }) => isLoopback(address)))
+    return fault(
+      true,
+      `The program listens on ${some(same.map(socketText))}, which the kubelet cannot reach.`,
+      'Make the program listen on 0.0.0.0.',
+    );
+  if (same.length === 0 && tcp.length > 0)
+    return fault(!isDeclared, `${uses} the pod listens on ${some(tcp.map(socketText))}.`, correct);
+  if (same.length === 0 && declared.length > 0 && !isDeclared)
+    return fault(
+      false,
+      `${uses} the container declares ${some(declared.map((each) => `${each.containerPort}`))}.`,
+      correct,
+    );
+  if (type === 'readiness') return undefined;
+  const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 } = times;
+  const more =
+    type === 'liveness' ? 'add a `startupProbe` or raise `initialDelaySeconds`' : 'raise `failureThreshold`';
+  return fault(
+    false,
+    `The program did not listen on port ${port} within the ${initialDelaySeconds + periodSeconds * failureThreshold} s that the probe allows.`,
+    `If it starts slowly, ${more}. Otherwise, check the port in \`${field}\`.`,
+  );
+}
