@@ -62,3 +62,14 @@ test('LEARN-2 no order of arguments can remove or override --name', () => {
     { numRuns: 500 },
   );
 });
+
+test('LEARN-2 only why accepts the description of a request', () => {
+  const allowed = (line: string) => allowedCommand(line.split(' '), 'learn').slice(2).join(' ');
+  assert.equal(allowed('why pod/a --to http://api'), '--to=http://api pod/a');
+  assert.equal(
+    allowed('why can-i get /metrics -A --as u'),
+    '--all-namespaces=true --as=u can-i get /metrics',
+  );
+  for (const line of ['reset --to 5', 'learn can-i /tmp', 'why /tmp'])
+    assert.throws(() => allowed(line), /cannot be used/);
+});

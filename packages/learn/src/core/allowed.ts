@@ -1,6 +1,6 @@
 /**
  * Decides which `kubelab` commands a lesson may run on the user's machine. Pure. LEARN-2: the allowed commands act only on the lesson's
- * lab, and take no files or URLs. All other commands are rejected.
+ * lab, and open no files or URLs. All other commands are rejected.
  */
 import { LESSON_NODES } from '@kubelab/lab/plan';
 
@@ -8,14 +8,17 @@ const FAULTS = ['kill', 'stop', 'pause', 'cut'];
 const ON_MEMBERS = [...FAULTS, 'start', 'resume', 'reconnect'];
 const VERBS = ['status', ...ON_MEMBERS, 'logs', 'why', 'trace', 'save', 'saves', 'reset', 'learn', 'version'];
 
-const SWITCHES = ['watch', 'json', 'follow', 'all', 'skip', 'restart-pods', 'no-undo'];
+const SWITCHES = ['watch', 'json', 'follow', 'all', 'skip', 'restart-pods', 'no-undo', 'all-namespaces'];
 const WITH_VALUE = ['namespace', 'selector', 'since', 'revision', 'output', 'wait', 'delete'];
+/** These only describe a request that `why` explains. It is never sent. */
+const OF_WHY = ['to', 'as', 'as-group', 'subresource'];
 const SHORT: Readonly<Record<string, string>> = {
   '-w': '--watch',
   '-f': '--follow',
   '-n': '--namespace',
   '-l': '--selector',
   '-o': '--output',
+  '-A': '--all-namespaces',
   '-h': '--help',
 };
 /** Matches an allowed positional argument: a member, a range of members, a save, a lesson, or an object as `kind/name`. */
@@ -35,8 +38,10 @@ export function allowedCommand([verb = '', ...rest]: readonly string[], lab: str
     // Accept `--name` if its value is the current lab, because the commands that kubelab suggests include this flag.
     else if (name === 'name' && (value ?? rest[++at]) === lab) continue;
     else if (SWITCHES.includes(name)) flags.push(`--${name}=${value ?? true}`);
-    else if (WITH_VALUE.includes(name)) flags.push(`--${name}=${value ?? rest[++at] ?? ''}`);
+    else if (WITH_VALUE.includes(name) || (verb === 'why' && OF_WHY.includes(name)))
+      flags.push(`--${name}=${value ?? rest[++at] ?? ''}`);
     else if (WORD.test(word) && (!word.includes('/') || verb === 'why' || verb === 'trace')) words.push(word);
+    else if (verb === 'why' && words[0] === 'can-i' && /^[*/]/.test(word)) words.push(word);
     else throw new Error(`"${word}" cannot be used within a lesson`);
   }
   if (ON_MEMBERS.includes(verb) && words.length === 0 && !flags.includes('--help'))
@@ -50,7 +55,7 @@ export function allowedCommand([verb = '', ...rest]: readonly string[], lab: str
 
 /** Expands a short flag, which may have its value attached as in kubectl: `-nshop` or `-n=shop`. */
 function longForm(word: string): string {
-  const [, short = '', value] = /^(-[a-z])=?(.+)?$/s.exec(word) ?? [];
+  const [, short = '', value] = /^(-[a-zA-Z])=?(.+)?$/s.exec(word) ?? [];
   const long = SHORT[short];
   if (long === undefined) return word;
   return value === undefined ? long : `${long}=${value}`;
