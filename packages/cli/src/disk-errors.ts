@@ -2,8 +2,10 @@
 import { tmpdir } from 'node:os';
 import { errorMessage } from '@kubelab/component-base';
 
+export const DISK_FULL = /\b(ENOSPC|EDQUOT): |No space left on device|Disk quota exceeded/;
+
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
-  [/\b(ENOSPC|EDQUOT): |No space left on device|Disk quota exceeded/, 'free up disk space'],
+  [DISK_FULL, 'free up disk space'],
   [
     /\b(EACCES|EPERM): /,
     'check the owner and permissions (an earlier "sudo kubelab" leaves files owned by root)',

@@ -4,8 +4,7 @@
  */
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { attempt, errorMessage } from '@kubelab/component-base';
-import { pathExists } from '@kubelab/component-base/path-exists';
+import { attempt, errorMessage, hasCode } from '@kubelab/component-base';
 import { decodeText } from '@kubelab/component-base/text';
 import { type LabFolder, labHome } from '@kubelab/lab';
 import { NO_PROGRESS, type Progress, PROGRESS_VERSION } from './core/progress.ts';
@@ -82,8 +81,14 @@ export function isRunning(pid: number): boolean {
 }
 
 function readJson(path: string, version: number): object | undefined {
-  if (!pathExists(path)) return undefined;
-  const text = decodeText(readFileSync(path), path);
+  let bytes: Buffer;
+  try {
+    bytes = readFileSync(path);
+  } catch (error) {
+    if (hasCode(error, 'ENOENT')) return undefined;
+    throw new Error(`cannot read ${path}: ${errorMessage(error)}`, { cause: error });
+  }
+  const text = decodeText(bytes, path);
   const value = attempt(() => JSON.parse(text) as { readonly version?: unknown } | null);
   if (value?.version === version) return value;
   throw typeof value?.version === 'number' && value.version > version

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
 import { attempt } from '@kubelab/component-base';
@@ -212,9 +212,10 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
     await kubeconfig(`${at}/${file}`, user, client);
   }
 
-  await Promise.all(
-    plan.members.map((member) => forMember[member.kind](member, `members/${member.name}/pki`)),
-  );
+  const visits = plan.members.map((member) => forMember[member.kind](member, `members/${member.name}/pki`));
+  // Wait for all members before throwing, so that nothing is still writing when the caller tries again.
+  await Promise.allSettled(visits);
+  await Promise.all(visits);
 }
 
 function asClient(commonName: string, ...organizations: string[]): CertificateRequest {
@@ -286,13 +287,18 @@ class PkiFolder {
   }
 
   async file(path: string, text: string): Promise<void> {
-    if (this.#mode === 'write') this.#write(path, text);
+    // An unchanged file is left alone, because a failed write would truncate it while the lab uses it.
+    if (this.#mode === 'write' && (await this.#read(path)) !== text) this.#write(path, text);
   }
 
   #write(path: string, text: string): void {
     const target = join(this.#folder, path);
     mkdirSync(dirname(target), { recursive: true, mode: 0o700 });
-    writeFileSync(target, text, { mode: 0o600 });
+    // The files in `pki/` are replaced atomically, because a truncated CA could not be repaired. The next start
+    // repairs the others, which are written in place because they may be mounted.
+    const draft = path.startsWith('pki/') ? `${target}.${process.pid}` : target;
+    writeFileSync(draft, text, { mode: 0o600 });
+    if (draft !== target) renameSync(draft, target);
   }
 
   async #keyPair(path: string, group: keyof PkiExpiry, make: () => Promise<KeyPair>): Promise<KeyPair> {

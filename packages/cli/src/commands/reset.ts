@@ -1,10 +1,21 @@
 import { FIRST_READY } from '@kubelab/lab/saves';
 import { defineCommand, toggle } from '../command.ts';
 import { counted, nameFlag } from '../core/text.ts';
+import { DISK_FULL, diskHint } from '../disk-errors.ts';
 import { RESET_MS, resetToSave } from '../operations/saves.ts';
 import { saveNames } from '../suggestions.ts';
 import { confirmLoss, exitOnInterrupt, terminalReporter, warn } from '../terminal.ts';
 import { saveNameOf } from './save.ts';
+
+/**
+ * A reset may go on without an undo if etcd is broken or the disk is full, because it can repair both. After
+ * any other disk error, it would discard work that a second attempt can still save.
+ */
+async function onFailure(problem: string): Promise<void> {
+  if (!DISK_FULL.test(problem) && (await diskHint(problem)) !== undefined)
+    throw new Error(`${problem} Nothing was reset; "--no-undo" resets the lab anyway.`);
+  await confirmLoss(problem, 'Reset anyway?');
+}
 
 export const reset = defineCommand({
   usage: 'reset [save]',
@@ -25,7 +36,6 @@ export const reset = defineCommand({
     const name = saveNameOf([...words, ...rest]) ?? FIRST_READY;
     const startMs = performance.now();
     const command = (to: string) => `"kubelab reset ${to}${nameFlag(flags)}"`;
-    const onFailure = (problem: string) => confirmLoss(problem, 'Reset anyway?');
     const options = {
       save: name,
       restartsPods: flags['restart-pods'],

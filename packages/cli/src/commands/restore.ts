@@ -1,7 +1,8 @@
-import { mkdir, mkdtempDisposable, rename, rmdir } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, readdir, rename, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { expecting, harmless, UsageError } from '@kubelab/component-base';
+import { expecting, harmless, ifMissing, UsageError } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { driverOf, LabFolder, type OpenLab, openLab } from '@kubelab/lab';
 import { removeObjects } from '@kubelab/lab/docker';
 import { claimPlan, takeCreationLock, withdrawClaim } from '@kubelab/lab/folder';
@@ -47,16 +48,22 @@ async function restoreLab(file: string, name: string): Promise<void> {
   const report = terminalReporter();
   const folder = new LabFolder(name === COMMON.name.default ? header.plan.name : name);
   await using _lock = await takeCreationLock(folder, tell);
-  if (pathExists(folder.path)) throw nameTaken(folder);
+  const [home, prefix] = [dirname(folder.path), `.restore-${folder.name}.`];
+  // Remove what an interrupted restore of this lab has left behind.
+  for (const entry of (await readdir(home).catch(ifMissing)) ?? [])
+    if (entry.startsWith(prefix)) await removeTree(join(home, entry));
+  const earlier = await folder.readCopy();
+  if (earlier?.isRestoring === true) await discard(folder, earlier.plan);
+  await requireVacant(folder);
+  await folder.requireOwn();
   const gaps = await requireDriver(header.plan.driver, { mayInstall: false, report });
   requireFeatures(gaps, { ...header.plan, runtime: header.plan.runtime ?? 'docker' });
   if (header.plan.runtime === 'crio') await requireCrio(header.plan.driver);
   if (gaps.length > 0) report.warn(`warning: ${gapsNotice(gaps)}`);
   await requireProxyMode(header.plan, { mayInstall: false, report });
-  const home = dirname(folder.path);
   await mkdir(home, { recursive: true });
   // Unpack on the same file system, so that folders can be renamed into place. The leading dot avoids a clash with a lab's name.
-  await using scratch = await mkdtempDisposable(join(home, '.restore-'));
+  await using scratch = await mkdtempDisposable(join(home, prefix));
   await unpackBackup(file, scratch.path);
   const lab = await makeLab(folder, withGaps(header.plan, gaps), scratch.path);
   if (header.plan.insecurePort !== undefined)
@@ -76,22 +83,23 @@ async function hintForSave(labName: string, name: string): Promise<string | unde
   return `"${name}" is a save, not a backup file: restore it with "kubelab reset ${name}${nameFlag(lab.plan)}"`;
 }
 
-const nameTaken = ({ path }: LabFolder) =>
-  new UsageError(`${path} already exists`, 'use --name to restore under another name');
+async function requireVacant(folder: LabFolder): Promise<void> {
+  if (await folder.isVacant()) return;
+  const start = (await folder.isLab()) ? `, or run "kubelab start${nameFlag(folder)}" to start that lab` : '';
+  throw new UsageError(`${folder.path} already exists`, `use --name to restore under another name${start}`);
+}
 
 /** Recreates the lab's folder from the backup, and removes it again on failure. */
 async function makeLab(folder: LabFolder, before: LabPlan, scratch: string): Promise<OpenLab> {
   // Fail if a lab with this name was created while the backup was unpacked. Do this before the `try`, so that its cleanup cannot remove
   // that lab.
-  await mkdir(folder.path, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
-    throw error.code === 'EEXIST' ? nameTaken(folder) : error;
-  });
+  await requireVacant(folder);
   try {
     const plan = await claimPlan(folder, undefined, requestOf(before, folder.name), (allocate) =>
       relocatePlan(before, folder.name, allocate),
     );
     const state = { version: 1, plan, down: [] } as const;
-    await folder.create(state);
+    await folder.create({ ...state, isRestoring: true });
     for (const part of ['pki', 'images', ...volumeFolders(plan)]) {
       if (!pathExists(join(scratch, part))) continue;
       await mkdir(dirname(join(folder.path, part)), { recursive: true, mode: 0o700 });
@@ -100,14 +108,20 @@ async function makeLab(folder: LabFolder, before: LabPlan, scratch: string): Pro
     const lab = { folder, state, plan, driver: await driverOf(plan.driver) };
     if (describeLab(plan).keepsDataInVolumes) await fillVolumes(lab, scratch);
     else await restoreStore(lab, join(scratch, SNAPSHOT), (member) => folder.data(member));
+    await folder.write(state);
     return lab;
   } catch (error) {
-    if (describeDriver(before.driver).needsEngine) await removeObjects(folder);
-    await folder.remove();
-    await rmdir(folder.path).catch(expecting('ENOENT', 'ENOTEMPTY'));
-    await withdrawClaim(folder.path);
+    await discard(folder, before);
     throw error;
   }
+}
+
+/** Removes a lab that was not completely restored. It has never run, so it contains no work. */
+async function discard(folder: LabFolder, { driver }: LabPlan): Promise<void> {
+  if (describeDriver(driver).needsEngine) await removeObjects(folder);
+  await folder.remove();
+  await rmdir(folder.path).catch(expecting('ENOENT', 'ENOTEMPTY'));
+  await withdrawClaim(folder.path);
 }
 
 /** Copies the backup's data into the container engine's volumes. */

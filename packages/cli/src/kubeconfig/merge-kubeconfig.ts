@@ -1,9 +1,9 @@
-import { constants, rmSync } from 'node:fs';
-import { access, chmod, chown, copyFile, mkdir, readFile, stat, writeFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
+import { constants, readlinkSync, rmSync } from 'node:fs';
+import { access, chmod, chown, copyFile, mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises';
+import { homedir, hostname } from 'node:os';
 import { delimiter, dirname, join, resolve, sep } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { expecting } from '@kubelab/component-base/errors';
+import { expecting, hasCode } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { readText } from '@kubelab/component-base/text';
 import { type DriverLab, labHome } from '@kubelab/lab';
@@ -24,7 +24,9 @@ const OWN_ENTRY = /name"?: *"?kubelab[-.]/;
 /** Adds the lab's context to the user's kubeconfig, makes it the current one and returns its name. Other contexts are kept. */
 export async function mergeIntoKubeconfig({ folder, plan }: DriverLab): Promise<string> {
   const [name, path] = [contextName(plan), userKubeconfig()];
-  const own = JSON.parse(await readFile(folder.kubeconfig, 'utf8')) as Kubeconfig;
+  const own = JSON.parse(
+    await readFile(folder.kubeconfig, 'utf8').catch(naming(folder.kubeconfig)),
+  ) as Kubeconfig;
   const { addContext } = await import('./kubeconfig-text.ts');
   await mkdir(dirname(path), { recursive: true });
   await changeKubeconfig(path, (text) => addContext(text, path, own, name), { keepsOriginal: true });
@@ -36,7 +38,9 @@ export async function refreshKubeconfig({ folder, plan }: DriverLab): Promise<vo
   const [name, path] = [contextName(plan), userKubeconfig()];
   const text = await savedText(path);
   if (!text.includes(name) || !pathExists(folder.kubeconfig)) return;
-  const own = JSON.parse(await readFile(folder.kubeconfig, 'utf8')) as Kubeconfig;
+  const own = JSON.parse(
+    await readFile(folder.kubeconfig, 'utf8').catch(naming(folder.kubeconfig)),
+  ) as Kubeconfig;
   if (Object.values(own.users?.[0]?.user ?? {}).every((data) => text.includes(data))) return;
   const { updateCredentials } = await import('./kubeconfig-text.ts');
   await changeKubeconfig(path, (current) => updateCredentials(current, path, own, name));
@@ -110,19 +114,48 @@ async function rewrite(
   await replaceFile(path, after, (unfinished) => copyOwner(path, unfinished));
 }
 
-/** Takes the same lock as kubectl, so that the two cannot overwrite each other's changes. */
+/**
+ * Takes the same lock as kubectl, so that the two cannot overwrite each other's changes. The lock is a symbolic
+ * link that names this process, so that the next command can remove it if the process is killed.
+ */
 async function lock(path: string): Promise<Disposable> {
   const file = `${path}.lock`;
   for (let tries = 0; tries < LOCK_TRIES; tries++) {
     try {
-      await writeFile(file, '', { flag: 'wx' });
+      await symlink(`${holderPrefix()}${process.pid}`, file).catch((error: unknown) => {
+        // Some file systems have no symbolic links.
+        if (!hasCode(error, 'EPERM', 'ENOTSUP', 'ENOSYS')) throw error;
+        return writeFile(file, '', { flag: 'wx' });
+      });
       return removedAtEnd(file);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     }
+    removeIfAbandoned(file);
     await delay(LOCK_POLL_MS);
   }
   throw new Error(`${path} is locked: remove ${file} if kubectl is not writing to the kubeconfig`);
+}
+
+const holderPrefix = () => `kubelab:${hostname()}:`;
+
+function removeIfAbandoned(file: string): void {
+  const read = () => {
+    try {
+      return readlinkSync(file);
+    } catch (error) {
+      // The lock was just released, or it is kubectl's regular file.
+      return expecting('ENOENT', 'EINVAL')(error);
+    }
+  };
+  const holder = read();
+  if (holder?.startsWith(holderPrefix()) !== true) return;
+  try {
+    process.kill(Number(holder.slice(holderPrefix().length)), 0);
+  } catch (error) {
+    // Read the link again, because the holder may have exited normally, and another may have taken the lock.
+    if (hasCode(error, 'ESRCH') && read() === holder) rmSync(file, { force: true });
+  }
 }
 
 /**

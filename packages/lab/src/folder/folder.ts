@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, rmdir } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { attempt, harmless, UsageError } from '@kubelab/component-base';
+import { attempt, harmless, ifMissing, UsageError } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { COMPOSE_LAB } from '../compose/plan.ts';
@@ -41,6 +41,8 @@ export interface LabState {
   readonly plan: LabPlan;
   /** Members that were stopped or killed on request. They stay down until they are started. */
   readonly down: readonly string[];
+  /** Set until `kubelab restore` has copied all data. Such a lab can only be removed or restored again. */
+  readonly isRestoring?: true;
 }
 
 /** The folder of one lab below `$KUBELAB_HOME` (default `~/.kubelab`). */
@@ -118,8 +120,13 @@ export class LabFolder {
 
   /** Reports whether the folder contains a lab, that is, a state file that kubelab wrote. */
   async isLab(): Promise<boolean> {
-    const texts = await Promise.all([STATE_FILE, COPY_FILE].map((file) => this.#readText(file)));
-    return texts.some((text) => text !== undefined && parseState(text) !== undefined);
+    return (await this.readCopy()) !== undefined;
+  }
+
+  /** Reports whether the folder is missing, or contains nothing but an interrupted write of the state. */
+  async isVacant(): Promise<boolean> {
+    const entries = (await readdir(this.path).catch(ifMissing)) ?? [];
+    return entries.every((entry) => entry !== STATE_FILE && targetOfDraft(entry) === STATE_FILE);
   }
 
   /** Returns undefined if there is no such lab. Throws if the state file is damaged or has an unknown version. */
@@ -127,6 +134,10 @@ export class LabFolder {
     const text = await this.#readText(STATE_FILE);
     if (text === undefined) return undefined;
     const state = parseState(text);
+    if (state?.isRestoring === true)
+      throw new Error(
+        `lab "${this.name}" is not completely restored: repeat "kubelab restore", or run "kubelab down --name ${this.name}"`,
+      );
     if (state !== undefined) return state;
     const path = join(this.path, STATE_FILE);
     throw new Error(
@@ -140,9 +151,10 @@ export class LabFolder {
     return `${file?.ino} ${file?.ctimeMs}`;
   }
 
-  /** Reads the backup copy of the state. If the state is damaged, the copy is enough to remove the lab. */
+  /** Reads the state, or its backup copy if it is missing or damaged. Either is enough to remove the lab. */
   async readCopy(): Promise<LabState | undefined> {
-    return parseState((await this.#readText(COPY_FILE)) ?? '');
+    const parse = async (file: string) => parseState((await this.#readText(file)) ?? '');
+    return (await parse(STATE_FILE)) ?? (await parse(COPY_FILE));
   }
 
   async write(state: LabState): Promise<void> {

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cpSync, rmSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { eachDiskFault } from '@kubelab/component-base/testing';
 import { saveFiles } from './claim-files.ts';
 import { takeTurn } from './lock.ts';
 import { requireSaveName, SaveFolder } from './save-folder.ts';
@@ -34,6 +36,28 @@ test('SAVE-1 a failed save keeps the previous save of that name, and a successfu
   const { data } = await folder.write(facts('Yw=='), noFiles);
   assert.deepEqual(await folder.objectsOf(await folder.read('one')), facts('Yw==').objects);
   assert.deepEqual(await readdir(folder.path), [data, 'one.json']);
+});
+
+test('no failed file system call loses a save while another is replaced', async (t) => {
+  const folder = new SaveFolder(await realpath(join((await newFolder(t)).path, '..')));
+  const valueIn = async (name: string) =>
+    (await folder.objectsOf(await folder.read(name))).get('/registry/a')?.value;
+  await folder.write({ ...facts('kept'), name: 'kept' }, noFiles);
+  await folder.write(facts('old'), noFiles);
+  cpSync(folder.path, `${folder.path}.copy`, { recursive: true });
+  const summary = await eachDiskFault({
+    root: folder.path,
+    prepare() {
+      rmSync(folder.path, { recursive: true });
+      cpSync(`${folder.path}.copy`, folder.path, { recursive: true });
+    },
+    run: () => folder.write(facts('new'), noFiles),
+    async check({ ended }) {
+      assert.equal(await valueIn('kept'), 'kept');
+      assert.match((await valueIn('one')) ?? '', ended === 'done' ? /new/ : /old|new/);
+    },
+  });
+  t.diagnostic(summary);
 });
 
 test('rejects a save that has a newer format, is damaged, or refers to other folders', async (t) => {
