@@ -1,7 +1,7 @@
 import { ConfigMap } from '@kubelab/api';
 import type { DeepReadonly, EventRecorder, InformerFactory } from '@kubelab/client';
 import type { Logger } from '@kubelab/component-base';
-import { NO_COREFILE, parseCorefile } from './core/corefile.ts';
+import { NO_COREFILE, parseCorefile } from '@kubelab/api/corefile';
 import type { Upstream } from './upstream.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { ComponentOptions, FlagSpecs } from '@kubelab/component-base';
-import { NO_COREFILE } from './core/corefile.ts';
+import { NO_COREFILE } from '@kubelab/api/corefile';
 import { serverFailure } from './core/respond.ts';
 import { DnsListener } from './server.ts';
 import { Upstream, upstreamServers } from './upstream.ts';

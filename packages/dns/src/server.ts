@@ -5,7 +5,7 @@ import { decode, type Packet } from 'dns-packet';
 import { errorMessage, listen, logFailure, type Logger, realClock } from '@kubelab/component-base';
 import { encodeAnswer } from './core/fit.ts';
 import { answerFromHosts, formatError, type RespondOptions, respond, serverFailure } from './core/respond.ts';
-import type { ClusterView } from './core/zone.ts';
+import type { ClusterView } from '@kubelab/api/dns-zone';
 import { FrameReader, frame } from './frames.ts';
 import { type Resolve, resolver } from './resolver.ts';
 import { Upstream } from './upstream.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { decode, encode, type Packet } from 'dns-packet';
-import { parseCorefile } from './core/corefile.ts';
+import { parseCorefile } from '@kubelab/api/corefile';
 import { Upstream, upstreamServers } from './upstream.ts';
 
 test("only upstream servers that are reachable from the node's network namespace are used", async (t) => {

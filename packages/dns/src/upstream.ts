@@ -5,7 +5,7 @@ import type { Clock } from '@kubelab/component-base';
 import { ifMissing } from '@kubelab/component-base/errors';
 import type { Packet } from 'dns-packet';
 import { AnswerCache, answerFor } from './core/answer-cache.ts';
-import { type NamesConfig, NO_COREFILE, serversFor } from './core/corefile.ts';
+import { type NamesConfig, NO_COREFILE, serversFor } from '@kubelab/api/corefile';
 import { FrameReader, frame } from './frames.ts';
 
 const TIMEOUT_MS = 2000;

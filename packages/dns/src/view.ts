@@ -1,6 +1,6 @@
 import { EndpointSlice, Namespace, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { InformerFactory } from '@kubelab/client';
-import { type ClusterView, dashedAddress } from './core/zone.ts';
+import { type ClusterView, dashedAddress } from '@kubelab/api/dns-zone';
 
 const BY_SERVICE = 'service';
 const BY_ADDRESS = 'address';

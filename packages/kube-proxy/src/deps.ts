@@ -1,7 +1,7 @@
 import { type DeepReadonly, EndpointSlice } from '@kubelab/api';
 import { connectFromNode, type InformerFactory } from '@kubelab/client';
 import type { Clock, ComponentContext, Logger } from '@kubelab/component-base';
-import { proxiedServiceOf } from './core/services.ts';
+import { proxiedServiceOf } from '@kubelab/api/service-ports';
 import type { flags } from './flags.ts';
 
 /** The dependencies that the proxy, the announcer and the policies share. */

@@ -5,7 +5,7 @@ import { ipFamilyOf, isInNetwork, parseIp, parseNetwork } from '@kubelab/compone
 import { compileDistribution, type Distribution, DISTRIBUTION_TABLES } from './core/distribute.ts';
 import { keywordsOf } from './core/nftables.ts';
 import { EMPTY, type RuleSet } from './core/ruleset.ts';
-import { affinitySecondsOf, canonicalAddress } from './core/services.ts';
+import { affinitySecondsOf, canonicalAddress } from '@kubelab/api/service-ports';
 import { type NodeDeps, slicesOf } from './deps.ts';
 import { applyScript } from './nft.ts';
 import { nftApplier, TableKeeper } from './table-keeper.ts';

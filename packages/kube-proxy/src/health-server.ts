@@ -1,7 +1,7 @@
 import type { Server } from 'node:http';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import { http } from '@kubelab/component-base/http';
-import type { HealthCheck } from './core/services.ts';
+import type { HealthCheck } from '@kubelab/api/service-ports';
 
 /**
  * Responds to load balancer health checks on the health-check node ports: 200 if the node has an endpoint of the Service, otherwise 503.

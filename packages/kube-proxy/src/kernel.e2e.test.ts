@@ -6,7 +6,7 @@ import { compileIpvsRules, IPVS_TABLES } from './core/ipvs-rules.ts';
 import { virtualServers } from './core/ipvs.ts';
 import { compileRules, TABLE } from './core/nftables.ts';
 import { diffScript, EMPTY, fullScript, type RuleSet } from './core/ruleset.ts';
-import type { ServicePort, Target } from './core/services.ts';
+import type { ServicePort, Target } from '@kubelab/api/service-ports';
 import { missingExpressions } from './nft.ts';
 
 /** These tests apply real nftables rules in a dedicated network namespace. Three local addresses stand in for pods. */

@@ -12,7 +12,7 @@ import { compileRules, type ProxySettings, TABLES } from './core/nftables.ts';
 import { changeScript } from './core/port-changes.ts';
 import { compileRelays, type Relays } from './core/relays.ts';
 import { fullScript } from './core/ruleset.ts';
-import type { ServicePort } from './core/services.ts';
+import type { ServicePort } from '@kubelab/api/service-ports';
 import type { NodeDeps } from './deps.ts';
 import type { ProxyFlags } from './flags.ts';
 import { ipvsMode, nodeNetworks } from './ipvs.ts';

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { splitList } from '@kubelab/component-base/ip';
-import { hostNetwork } from './core/services.ts';
+import { hostNetwork } from '@kubelab/api/service-ports';
 import { runTool } from './tools.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { EndpointSlice, type KubeObject, Node, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { DeepReadonly, Informer } from '@kubelab/client';
 import type { IpFamily } from '@kubelab/component-base/ip';
-import { type HealthCheck, healthChecks, type ServicePort, servicePorts } from './core/services.ts';
+import { type HealthCheck, healthChecks, type ServicePort, servicePorts } from '@kubelab/api/service-ports';
 import { changedUdp, type UdpEndpoints } from './core/stale-flows.ts';
 import { type NodeDeps, slicesOf } from './deps.ts';
 import type { RuleReports } from './rule-reports.ts';
@@ -65,6 +65,7 @@ export class Proxy {
       compile: () => {
         this.#report = deps.reports?.begin(mode.name);
         const zone = node.get(nodeName)?.metadata.labels?.[ZONE];
+        // `servicePorts` ensures PROXY-1, PROXY-2 and PROXY-4.
         this.#nextPorts = servicePorts(
           this.#services.list(),
           this.#slices.list(),

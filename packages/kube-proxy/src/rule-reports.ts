@@ -3,7 +3,7 @@ import { isStatus } from '@kubelab/api';
 import { type Cause, TRACE_LIMITS, type TraceNote, TRACES_PATH } from '@kubelab/api/trace';
 import { currentCauses, joinCauses, type KubeClient } from '@kubelab/client';
 import type { Clock, Timer } from '@kubelab/component-base';
-import type { ServicePort } from './core/services.ts';
+import type { ServicePort } from '@kubelab/api/service-ports';
 
 const GATHER_MS = 500;
 /**

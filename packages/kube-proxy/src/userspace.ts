@@ -4,7 +4,7 @@ import { type Clock, dial, errorMessage, type Logger, pipeBothWays } from '@kube
 import { harmless } from '@kubelab/component-base/errors';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import type { Relay, Relays } from './core/relays.ts';
-import { isWithin, type Target } from './core/services.ts';
+import { isWithin, type Target } from '@kubelab/api/service-ports';
 import { runTool } from './tools.ts';
 
 /**

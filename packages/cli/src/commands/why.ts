@@ -65,6 +65,10 @@ export const why = defineCommand({
   flags: {
     ...OBJECT_FLAGS,
     'all-namespaces': toggle('look for problems in the whole cluster (-A)'),
+    to: {
+      type: 'string',
+      description: 'follow a request to this URL from the named pod, or else from outside the cluster',
+    },
     output: {
       type: 'string',
       suggest: Object.keys(OUTPUTS),
@@ -75,6 +79,7 @@ export const why = defineCommand({
   words: [0, 2],
   suggest: [],
   async run({ flags, words }) {
+    if (flags.to !== undefined) return (await import('./why-path.ts')).whyPath(flags.to, flags, words);
     const isBareName = words.length === 1 && words[0]?.includes('/') === false;
     if (flags['all-namespaces'] && words.length > 0)
       throw new UsageError(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseCorefile, serversFor } from './corefile.ts';
+import { parseCorefile, serversFor } from '@kubelab/api/corefile';
 
 const COREFILE = `
 # as people write them

@@ -6,7 +6,7 @@ import {
   type DnsRecord,
   reverseName,
   type ZoneOptions,
-} from './zone.ts';
+} from '@kubelab/api/dns-zone';
 
 /** Response codes of RFC 1035 §4.1.1, in the low four bits of the flags. */
 const FORMERR = 1;
@@ -33,7 +33,7 @@ export function respond(view: ClusterView, options: RespondOptions, query: Packe
     if (known === undefined) return undefined;
     return reply(query, 0, [{ type: 'PTR', name, ttl: options.ttl, data: known }]);
   }
-  const answer = answerFromZone(view, options, name, type);
+  const answer = answerFromZone(view, options, name, type); // DNS-1, DNS-2
   switch (answer.kind) {
     case 'elsewhere':
       return undefined;

@@ -1,7 +1,7 @@
 /** Validates a Corefile as CoreDNS does, and describes what each of its server blocks serves. Pure. */
 import { parseIp } from '@kubelab/component-base/ip';
-import { domainsOfZone, isImport, type NamesConfig, namesConfig } from './corefile.ts';
-import { type Line, readCorefile } from './corefile-syntax.ts';
+import { domainsOfZone, isImport, type NamesConfig, namesConfig } from '@kubelab/api/corefile';
+import { type Line, readCorefile } from '@kubelab/api/corefile-syntax';
 
 export interface ServerBlock {
   readonly zones: readonly { readonly domain: string; readonly port: number }[];

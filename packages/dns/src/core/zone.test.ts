@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import type { EndpointSlice, Service } from '@kubelab/api';
-import { answerFromZone, type ClusterView, reverseName } from './zone.ts';
+import { answerFromZone, type ClusterView, reverseName } from '@kubelab/api/dns-zone';
 
 const meta = (name: string) => ({
   name,

@@ -1,7 +1,7 @@
 /** Answers queries as the server blocks of a Corefile say. */
 import type { Clock, Logger } from '@kubelab/component-base';
 import type { Packet } from 'dns-packet';
-import { isInDomain, labelCount } from '../core/corefile.ts';
+import { isInDomain, labelCount } from '@kubelab/api/corefile';
 import { answerFromHosts, refusal, respond, serverFailure } from '../core/respond.ts';
 import type { ServerBlock } from '../core/server-blocks.ts';
 import { type Resolve, resolver } from '../resolver.ts';

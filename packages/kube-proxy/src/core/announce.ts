@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { isNodeReady, type Node, type Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import { virtualAddresses } from './services.ts';
+import { virtualAddresses } from '@kubelab/api/service-ports';
 
 /** The address of a load balancer. */
 export interface BalancerAddress {

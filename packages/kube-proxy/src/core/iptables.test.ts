@@ -3,7 +3,7 @@ import { suite, test } from 'node:test';
 import fc from 'fast-check';
 import { compileIptables, type IptablesRules, ownChains, restoreScript } from './iptables.ts';
 import { compileRelays } from './relays.ts';
-import type { ServicePort } from './services.ts';
+import type { ServicePort } from '@kubelab/api/service-ports';
 
 fc.configureGlobal({ seed: 1 });
 

@@ -1,7 +1,13 @@
 import { createHash } from 'node:crypto';
 import { hostPort } from '@kubelab/component-base/ip';
 import type { ProxySettings } from './nftables.ts';
-import { distinctTargets, dropsInternal, hostNetwork, type ServicePort, type Target } from './services.ts';
+import {
+  distinctTargets,
+  dropsInternal,
+  hostNetwork,
+  type ServicePort,
+  type Target,
+} from '@kubelab/api/service-ports';
 
 /** The chains of the `nat` and `filter` tables, each with its rules in order. The chains have the same names as upstream's. */
 export interface IptablesRules {

@@ -1,7 +1,7 @@
 import { addressOf, type IpvsSettings, type VirtualServer } from './ipvs.ts';
 import { filterChains, MASQUERADE, postrouting, keywordsOf } from './nftables.ts';
 import { type RuleSet, setOfKeys } from './ruleset.ts';
-import { dropsInternal, isWithin } from './services.ts';
+import { dropsInternal, isWithin } from '@kubelab/api/service-ports';
 
 export const IPVS_TABLES = { IPv4: 'ip kube-ipvs', IPv6: 'ip6 kube-ipvs' } as const;
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { compileIpvsRules } from './ipvs-rules.ts';
 import { boundAddresses, type IpvsSettings, ipvsScript, listedServers, virtualServers } from './ipvs.ts';
-import type { ServicePort } from './services.ts';
+import type { ServicePort } from '@kubelab/api/service-ports';
 
 const settings: IpvsSettings = {
   clusterCidr: '10.244.0.0/16',

@@ -1,6 +1,12 @@
 import type { IpFamily } from '@kubelab/component-base/ip';
 import type { ProxySettings } from './nftables.ts';
-import { canonicalAddress, endpointKey, isWithin, type ServicePort, type Target } from './services.ts';
+import {
+  canonicalAddress,
+  endpointKey,
+  isWithin,
+  type ServicePort,
+  type Target,
+} from '@kubelab/api/service-ports';
 
 export interface IpvsSettings extends ProxySettings {
   readonly scheduler: string;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { hostPort, type IpFamily } from '@kubelab/component-base/ip';
 import type { MapSpec, RuleSet } from './ruleset.ts';
-import { distinctTargets, dropsInternal, type ServicePort, type Target } from './services.ts';
+import { distinctTargets, dropsInternal, type ServicePort, type Target } from '@kubelab/api/service-ports';
 
 /** The same table name as upstream. */
 export const TABLE = 'ip kube-proxy';

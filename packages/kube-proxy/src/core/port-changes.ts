@@ -1,6 +1,6 @@
 import { compileRules, knownRules, type PortRules, type ProxySettings } from './nftables.ts';
 import { diffScript, type MapSpec, type RuleSet } from './ruleset.ts';
-import type { ServicePort } from './services.ts';
+import type { ServicePort } from '@kubelab/api/service-ports';
 
 /**
  * The name of the hairpin set. It is the only set in which Services can share elements, because a pod can be an endpoint of several

@@ -1,5 +1,5 @@
 import { hostPort, type IpFamily } from '@kubelab/component-base/ip';
-import type { ServicePort, Target } from './services.ts';
+import type { ServicePort, Target } from '@kubelab/api/service-ports';
 
 /** A port on which the user-space proxy accepts connections and datagrams. */
 export interface Relay {

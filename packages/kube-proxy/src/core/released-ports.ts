@@ -1,6 +1,6 @@
 import { compileRules as compile, type ProxySettings } from './nftables.ts';
 import type { RuleSet } from './ruleset.ts';
-import type { ServicePort } from './services.ts';
+import type { ServicePort } from '@kubelab/api/service-ports';
 
 type AddedLater = 'externalAddresses' | 'everywhere';
 type ReleasedPort = Omit<ServicePort, AddedLater> & Partial<Pick<ServicePort, AddedLater>>;

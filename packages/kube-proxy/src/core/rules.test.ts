@@ -6,7 +6,7 @@ import { balancerAddresses } from './announce.ts';
 import { compileRules, type ProxySettings } from './nftables.ts';
 import { changeScript } from './port-changes.ts';
 import { diffScript, EMPTY, type RuleSet } from './ruleset.ts';
-import { healthChecks, type ServicePort, servicePorts } from './services.ts';
+import { healthChecks, type ServicePort, servicePorts } from '@kubelab/api/service-ports';
 import { changedUdp } from './stale-flows.ts';
 
 fc.configureGlobal({ seed: 1 });

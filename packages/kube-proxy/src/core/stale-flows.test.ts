@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ServicePort, Target } from './services.ts';
+import type { ServicePort, Target } from '@kubelab/api/service-ports';
 import { changedUdp, staleFlows } from './stale-flows.ts';
 
 const service = { address: '10.96.0.7', port: 53 };

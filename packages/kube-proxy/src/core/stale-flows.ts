@@ -1,4 +1,4 @@
-import { endpointKey, type ServicePort, type Target } from './services.ts';
+import { endpointKey, type ServicePort, type Target } from '@kubelab/api/service-ports';
 
 /** A UDP flow in the kernel's connection tracking. */
 export interface UdpFlow {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseResolvConf, podDns } from './dns.ts';
+import { parseResolvConf, podDns } from '@kubelab/api/pod-dns';
 
 test('resolv.conf has no empty values, repeated options, trailing dots or empty cluster domain', () => {
   const options = [

@@ -5,7 +5,7 @@ import { Semaphore } from '@kubelab/component-base/semaphore';
 import { admit } from './admission.ts';
 import { Backoff, goDuration } from './backoff.ts';
 import { credentialsFor, parseDockerConfig } from './credentials.ts';
-import { parseResolvConf, podDns, podDomain, podHostname } from './dns.ts';
+import { parseResolvConf, podDns, podDomain, podHostname } from '@kubelab/api/pod-dns';
 import { ConfigError, containerEnv, expandPath } from './env.ts';
 import { expand } from './expand.ts';
 import { fieldValue, resourceFieldValue } from './field-ref.ts';

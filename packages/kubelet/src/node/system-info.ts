@@ -2,7 +2,7 @@ import { statfs } from 'node:fs/promises';
 import { cpus, hostname, release, totalmem } from 'node:os';
 import { dirname } from 'node:path';
 import { harmless, hasCode } from '@kubelab/component-base/errors';
-import { type NodeDns, parseResolvConf } from '../core/dns.ts';
+import { type NodeDns, parseResolvConf } from '@kubelab/api/pod-dns';
 import type { SystemInfo } from '../core/node-status.ts';
 import { textOrEmpty } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';

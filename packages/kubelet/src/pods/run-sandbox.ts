@@ -1,4 +1,4 @@
-import { podDns, podDomain, podHostname } from '../core/dns.ts';
+import { podDns, podDomain, podHostname } from '@kubelab/api/pod-dns';
 import { portMappingsOf } from '../core/node-network.ts';
 import { namespaceOptions } from '../core/resources.ts';
 import { userNamespaceProblem } from '../core/runtime-features.ts';

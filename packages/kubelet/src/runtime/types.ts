@@ -1,4 +1,5 @@
 import type { Duplex, Readable, Writable } from 'node:stream';
+import type { DnsConfig } from '@kubelab/api/pod-dns';
 import type { TerminalSize } from '@kubelab/streams';
 
 /**
@@ -130,11 +131,7 @@ export interface PodIdentity {
   readonly uid: string;
 }
 
-export interface DnsConfig {
-  readonly servers: readonly string[];
-  readonly searches: readonly string[];
-  readonly options: readonly string[];
-}
+export type { DnsConfig };
 
 export interface PortMapping {
   readonly protocol: 'tcp' | 'udp' | 'sctp';

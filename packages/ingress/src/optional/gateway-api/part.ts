@@ -17,3 +17,5 @@ export const gatewayApi: OptionalPart = (deps, server) => {
   server.add(ports);
   watcher.start();
 };
+
+gatewayApi.predict = async (...question) => (await import('./predict.ts')).predictGateways(...question);

@@ -1,7 +1,7 @@
-import { type EndpointSlice, isEndpointReady, type Service } from '@kubelab/api';
-import type { DeepReadonly } from '@kubelab/client';
 import { formatIp, ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
-import type { SrvData } from 'dns-packet';
+import type { EndpointSlice, Service } from '../index.ts';
+import type { DeepReadonly } from '../helpers/deep-readonly.ts';
+import { isEndpointReady } from '../helpers/endpoints.ts';
 
 /** Looks up the cluster's objects for each query, so that no zone data has to be stored. */
 export interface ClusterView {
@@ -19,7 +19,10 @@ export interface ZoneOptions {
 
 export type DnsRecord = { readonly name: string; readonly ttl: number } & (
   | { readonly type: 'A' | 'AAAA' | 'CNAME' | 'PTR' | 'TXT'; readonly data: string }
-  | { readonly type: 'SRV'; readonly data: Readonly<Required<SrvData>> }
+  | {
+      readonly type: 'SRV';
+      readonly data: Readonly<{ priority: number; weight: number; port: number; target: string }>;
+    }
 );
 
 /**

@@ -1,13 +1,4 @@
 import {
-  type Endpoint,
-  endpointsForTraffic,
-  type EndpointSlice,
-  isEndpointReady,
-  type Service,
-  SERVICE_NAME_LABEL,
-} from '@kubelab/api';
-import type { DeepReadonly } from '@kubelab/client';
-import {
   formatIp,
   hostPort,
   type IpFamily,
@@ -16,6 +7,9 @@ import {
   parseIp,
   parseNetwork,
 } from '@kubelab/component-base/ip';
+import type { Endpoint, EndpointSlice, Service } from '../index.ts';
+import type { DeepReadonly } from '../helpers/deep-readonly.ts';
+import { endpointsForTraffic, isEndpointReady, SERVICE_NAME_LABEL } from '../helpers/endpoints.ts';
 
 /** A port of a Service with its endpoints, which each proxy mode turns into rules. Pure data. */
 export interface ServicePort {

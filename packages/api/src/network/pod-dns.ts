@@ -1,6 +1,13 @@
 /** Determines the pod's resolv.conf from its DNS policy. Upstream: `network/dns`. */
-import type { DnsConfig } from '../runtime/types.ts';
-import type { PodObject } from './types.ts';
+import type { DeepReadonly, Pod } from '../index.ts';
+
+type PodObject = DeepReadonly<Pod>;
+
+export interface DnsConfig {
+  readonly servers: readonly string[];
+  readonly searches: readonly string[];
+  readonly options: readonly string[];
+}
 
 const SEARCHES_MAX = 32;
 const SERVERS_MAX = 3;

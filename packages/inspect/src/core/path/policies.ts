@@ -1,0 +1,205 @@
+/** Decides whether NetworkPolicies allow a connection, and finds the rule that comes nearest. */
+import type { NetworkPolicy, Pod } from '@kubelab/api';
+import { cniPluginsOf, otherEnforcerOf } from '@kubelab/api/cni';
+import {
+  type Direction,
+  directionsOf,
+  DNS_LABELS,
+  INGRESS_LABELS,
+  PolicyModel,
+  rulesOf,
+} from '@kubelab/api/policy-model';
+import { hostNetwork, isWithin, type Target } from '@kubelab/api/service-ports';
+import { ipFamilyOf } from '@kubelab/component-base/ip';
+import { kubectlIn, nameOf, shellWords, some } from '../why/facts.ts';
+import { ipLike, ipsOf, type Trip } from './cluster.ts';
+import { failed, passed, type Step, unsure } from './steps.ts';
+
+type Rule = ReturnType<typeof rulesOf>[number] & { readonly policy: string };
+
+/** Labels that differ between the replicas or revisions of a workload. */
+const CHANGING_LABELS = /(template-hash|template-generation|revision-hash|controller-uid|pod-name|-index)$/;
+
+export function dnsAddresses({ slices }: Trip): string[] {
+  return slices('kube-system/kube-dns').flatMap(({ endpoints }) =>
+    (endpoints ?? []).flatMap(({ addresses }) => addresses),
+  );
+}
+
+/**
+ * Applies the policies of `pod`. `others` lists the addresses that the other end may have; undefined stands
+ * for one outside the cluster.
+ */
+export function checkPolicies(
+  trip: Trip,
+  direction: Direction,
+  pod: Pod,
+  others: readonly (string | undefined)[],
+  to: Target,
+): Step {
+  const name = direction === 'egress' ? 'Egress' : 'Ingress';
+  const family = ipFamilyOf(to.address);
+  const model = new PolicyModel({
+    ...trip,
+    family,
+    dnsAddresses: dnsAddresses(trip),
+    nodeAddresses: trip.nodes.flatMap(ipsOf),
+  });
+  const { namespace = '' } = pod.metadata;
+  const own = ipLike(pod, to.address);
+  const policies = trip.policies.filter(
+    (policy) =>
+      directionsOf(policy).includes(direction) &&
+      model.selectedBy(policy, pod.spec.nodeName ?? '').some(({ address }) => address === own),
+  );
+  if (policies[0] === undefined)
+    return passed(name, `No NetworkPolicy restricts the ${direction} of ${nameOf(pod)}.`);
+
+  const rules = policies.flatMap((policy) =>
+    rulesOf(policy, direction).map((rule) => ({ ...rule, policy: nameOf(policy) })),
+  );
+  const hasPort = ({ ports }: Rule) =>
+    ports.length === 0 ||
+    ports.some(({ protocol = 'TCP', port, endPort }) => {
+      if (protocol !== trip.protocol) return false;
+      if (typeof port !== 'string')
+        return port === undefined || (port <= to.port && to.port <= (endPort ?? port));
+      return model
+        .portsNamed(protocol, port)
+        .some(([address, number]) => address === to.address && number === to.port);
+    });
+  const hasPeer = ({ peers }: Pick<Rule, 'peers'>, address: string | undefined) =>
+    peers.length === 0 ||
+    peers.some((peer) => {
+      if (peer.ipBlock === undefined) return model.addressesOf(namespace, peer).includes(address ?? '');
+      const { cidr, except = [] } = peer.ipBlock;
+      if (address === undefined)
+        return cidr.endsWith('/0') && ipFamilyOf(cidr) === family && except.length === 0;
+      return isWithin([cidr], address) && !isWithin(except, address);
+    });
+  const open = rules.filter(hasPort);
+  const denied = others.filter((address) => !open.some((rule) => hasPeer(rule, address)));
+  const [other] = denied.length === 0 ? others : denied;
+  const peer = describePeer(trip, direction, other, to.port);
+  const [from, target] = direction === 'egress' ? [nameOf(pod), peer.name] : [peer.name, nameOf(pod)];
+  const what = `${from} to reach ${target} on ${trip.protocol} port ${to.port}`;
+  const names = `NetworkPolicy ${some(policies.map(nameOf))}`;
+  const gap = trip.notEnforced.find(({ involvedObject }) =>
+    policies.some(({ metadata }) => metadata.uid === involvedObject.uid),
+  )?.message;
+  if (gap !== undefined || trip.hasUserspaceProxy === true)
+    return unsure(
+      name,
+      `The effect of ${names} is not known. ${gap ?? 'In userspace mode, kube-proxy hides the clients of Services'}.`,
+    );
+  if (denied.length === 0)
+    return passed(name, `NetworkPolicy ${open.find((rule) => hasPeer(rule, other))?.policy} allows ${what}.`);
+  if (
+    denied.length < others.length ||
+    (denied.includes(undefined) && open.some(({ peers }) => peers.some(({ ipBlock }) => ipBlock)))
+  )
+    return unsure(
+      name,
+      `${names} admits only some source addresses, and the address that ${target} sees is not known.`,
+    );
+
+  const text = `${names} does not allow ${what}.${nearestRule(rules, open, (rule) => hasPeer(rule, other))}`;
+  const node = trip.nodeNamed(pod.spec.nodeName);
+  const enforcer = otherEnforcerOf(node);
+  const plugin = enforcer ?? cniPluginsOf(node)[0];
+  // Kubernetes defines the result between two pods. How nodes and translated addresses count is up to the plugin.
+  if (plugin !== undefined && (enforcer === undefined || trip.podAt(other ?? '') === undefined))
+    return unsure(name, `${text} kubelab cannot see how that is enforced with ${plugin}.`);
+  const note =
+    enforcer === undefined ? '' : ` kubelab cannot see whether ${enforcer}'s own policies override that.`;
+  const ports = (to.port === 53 ? ['UDP', 'TCP'] : [trip.protocol]).map((protocol) => ({
+    protocol,
+    port: to.port,
+  }));
+  const next =
+    peer.entry === undefined
+      ? `Add an ${direction} rule for ${peer.name}: select a pod by its labels, and anything else with an ipBlock.`
+      : `If this connection is intended, allow it with ${allowCommand(policies[0], pod, direction, peer.entry, ports)}.`;
+  return failed(name, 'network-policy', text + note, next);
+}
+
+function nearestRule(
+  all: readonly Rule[],
+  open: readonly Rule[],
+  matches: (rule: Pick<Rule, 'peers'>) => boolean,
+): string {
+  for (const { policy, peers } of open)
+    for (const { podSelector, namespaceSelector } of peers) {
+      if (podSelector === undefined) continue;
+      const hasLabels = matches({ peers: [{ podSelector, namespaceSelector: {} }] });
+      if (namespaceSelector === undefined) {
+        if (hasLabels)
+          return ` A podSelector in ${policy} matches, but without a namespaceSelector it covers only the policy's namespace.`;
+      } else if (hasLabels || matches({ peers: [{ namespaceSelector }] }))
+        return (
+          ` In ${policy}, a namespaceSelector and a podSelector are in one list item, so both must match (AND), ` +
+          `but only the ${hasLabels ? 'podSelector' : 'namespaceSelector'} does.`
+        );
+    }
+  const near = all.find(matches);
+  if (near === undefined) return '';
+  const ports = near.ports.map(
+    ({ protocol = 'TCP', port = 'ports', endPort }) => `${protocol} ${port}${endPort ? `-${endPort}` : ''}`,
+  );
+  return ` The nearest rule, in ${near.policy}, allows only ${some(ports)}. Policies see the pod's port, not the Service's.`;
+}
+
+/** Names the other end of a connection. `entry` selects it in a rule, if that is possible without selecting much else. */
+function describePeer(
+  trip: Trip,
+  direction: Direction,
+  address: string | undefined,
+  port: number,
+): { name: string; entry?: object | undefined } {
+  const pods = (namespace: string | undefined, matchLabels: object) =>
+    Object.keys(matchLabels).length === 0
+      ? undefined
+      : {
+          namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
+          podSelector: { matchLabels },
+        };
+  if (address === undefined) return { name: 'a client outside the cluster' };
+  if (direction === 'egress' && port === 53 && dnsAddresses(trip).includes(address))
+    return { name: 'cluster DNS', entry: pods('kube-system', DNS_LABELS) };
+  if (trip.client === undefined && trip.node !== undefined)
+    return { name: 'the ingress controller', entry: pods('kube-system', INGRESS_LABELS) };
+  const [pod, node] = [trip.podAt(address), trip.nodeAt(address)];
+  if (pod !== undefined) return { name: nameOf(pod), entry: pods(pod.metadata.namespace, stableLabels(pod)) };
+  return {
+    name: node === undefined ? address : `${nameOf(node)} (${address})`,
+    entry: { ipBlock: { cidr: hostNetwork(address) } },
+  };
+}
+
+function stableLabels({ metadata: { labels = {} } }: Pod) {
+  return Object.fromEntries(Object.entries(labels).filter(([key]) => !CHANGING_LABELS.test(key)));
+}
+
+/** The new policy selects a subset of the pods that `existing` selects, so it isolates no further pod. */
+function allowCommand(
+  existing: NetworkPolicy,
+  pod: Pod,
+  direction: Direction,
+  peer: object,
+  ports: object[],
+): string {
+  const { podSelector } = existing.spec;
+  const spec = {
+    podSelector: { ...podSelector, matchLabels: { ...podSelector?.matchLabels, ...stableLabels(pod) } },
+    ...(direction === 'egress'
+      ? { policyTypes: ['Egress'], egress: [{ to: [peer], ports }] }
+      : { ingress: [{ from: [peer], ports }] }),
+  };
+  const policy = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { generateName: `allow-${direction}-` },
+    spec,
+  };
+  return `\`${shellWords('echo', JSON.stringify(policy))} | ${kubectlIn(pod.metadata.namespace, 'create', '-f', '-').slice(1)}`;
+}

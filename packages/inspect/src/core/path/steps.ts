@@ -1,0 +1,77 @@
+import { kubectlIn } from '../why/facts.ts';
+
+export interface PathStep {
+  /** `Egress` and `Ingress` are the two directions of NetworkPolicies. */
+  readonly name:
+    | 'Client'
+    | 'DNS'
+    | 'Address'
+    | 'Route'
+    | 'Service'
+    | 'Egress'
+    | 'Ingress'
+    | 'Network'
+    | 'Socket';
+  readonly status: 'ok' | 'failed' | 'unknown';
+  readonly text: string;
+}
+
+export interface Step extends PathStep {
+  readonly cause?: string;
+  readonly next?: string;
+  /** True if the request can also take a way on which no step is known to fail. */
+  readonly isPartial?: boolean;
+}
+
+export function passed(name: Step['name'], text: string): Step {
+  return { name, status: 'ok', text };
+}
+
+export function unsure(name: Step['name'], text: string): Step {
+  return { name, status: 'unknown', text };
+}
+
+export function failed(name: Step['name'], cause: string, text: string, next: string): Step {
+  return { name, status: 'failed', cause, text, next };
+}
+
+export function failureIn(steps: readonly Step[]): Step | undefined {
+  return steps.find(({ status }) => status === 'failed');
+}
+
+export function doubtIn(steps: readonly Step[]): Step | undefined {
+  return steps.find(({ status }) => status === 'unknown');
+}
+
+export function alwaysFails(steps: readonly Step[]): boolean {
+  return steps.some(({ status, isPartial }) => status === 'failed' && isPartial !== true);
+}
+
+const WAYS_MAX = 100;
+
+/** Follows each way that a request may take, such as the endpoints of a Service, and returns the worst. */
+export async function worstOf<T>(ways: readonly T[], follow: (way: T) => Promise<Step[]>): Promise<Step[]> {
+  const all = await Promise.all(ways.slice(0, WAYS_MAX).map(follow));
+  if (ways.length > WAYS_MAX)
+    all.push([unsure('Service', `Only ${WAYS_MAX} of ${ways.length} endpoints were examined.`)]);
+  const worst = all.find(failureIn) ?? all.find(doubtIn) ?? all[0] ?? [];
+  const isPartial = !all.every(alwaysFails);
+  return worst.map((step) => ({ ...step, isPartial }));
+}
+
+/** Returns the command that sets one field. `path` is a JSON pointer. */
+export function replaceIn(
+  namespace: string | undefined,
+  object: string,
+  path: string,
+  value: unknown,
+): string {
+  return kubectlIn(
+    namespace,
+    'patch',
+    object,
+    '--type=json',
+    '-p',
+    JSON.stringify([{ op: 'replace', path, value }]),
+  );
+}
