@@ -6,10 +6,10 @@ import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
 import { harmless, oncePer } from '@kubelab/component-base';
 import { lookupOnce } from '@kubelab/component-base/lookup';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { describeLab } from './core/description.ts';
 import { balancerOf, fromHost } from './core/plan.ts';
 import type { DriverLab } from './drivers/driver.ts';
-import { pathExists } from './path-exists.ts';
 import { sendRequest } from './request.ts';
 
 const ANSWER_MS = 10_000;

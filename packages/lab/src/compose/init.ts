@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ComponentOptions, UsageError } from '@kubelab/component-base';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { type EngineRegistryInfo, registriesOfEngine } from '../drivers/docker/core/engine-registries.ts';
 import { membersOf } from '../core/plan.ts';
 import { IP_FAMILIES } from '../core/up-settings.ts';
@@ -10,7 +11,6 @@ import { engineSettings } from '../folder/node-files.ts';
 import { giveToOwnerOf } from '../folder/owners.ts';
 import { labPkiPlan } from '../folder/pki.ts';
 import { askEngine } from '../drivers/docker/engine-api.ts';
-import { pathExists } from '../path-exists.ts';
 import { SaveFolder } from '../saves/save-folder.ts';
 import { composePlan } from './plan.ts';
 import { refusalOfEngine } from './require-engine.ts';

@@ -3,12 +3,12 @@ import { createHash } from 'node:crypto';
 import { appendFile, lstat, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { hasCode, ifMissing } from '@kubelab/component-base/errors';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { ADDON_PROGRAMS, addonImage } from '../core/addon-pods.ts';
 import { controlPlaneNodes, manifestFile, manifestName, MEMBER_IMAGE } from '../core/control-plane-pods.ts';
 import { describeLab } from '../core/description.ts';
 import type { LabPlan, MemberPlan } from '../core/plan.ts';
 import { writeEmptyImage } from '../images/empty-image.ts';
-import { pathExists } from '../path-exists.ts';
 import { run } from '../run.ts';
 import type { DriverLab, StartOptions } from './driver.ts';
 

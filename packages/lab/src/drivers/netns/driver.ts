@@ -3,9 +3,9 @@ import { readdir, readFile, readlink, rm, rmdir, stat, writeFile } from 'node:fs
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expecting, harmless, ifMissing, must } from '@kubelab/component-base';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { findMember, type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
 import { nameOf, otherClaims } from '../../folder/claims.ts';
-import { pathExists } from '../../path-exists.ts';
 import { removeCgroup } from '../../processes/cgroups.ts';
 import { ensureAll, run, tryRun } from '../../run.ts';
 import { DOCKER_SOCKET, type DriverLab, type MemberStatus } from '../driver.ts';
