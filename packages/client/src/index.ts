@@ -9,7 +9,7 @@ export { createClient } from './kube-client.ts';
 export { parseConfig, readConfigFile } from './config-file.ts';
 export { inClusterConfig, type KubeconfigOptions, loadKubeconfig } from './kubeconfig.ts';
 export { runLeaderElection } from './leader-election/leader-election.ts';
-export { leaderElectionFlags, whileLeading } from './leader-election/while-leading.ts';
+export { LEADERSHIP_LOST, leaderElectionFlags, whileLeading } from './leader-election/while-leading.ts';
 export { DelegatedAuth, type AccessAttributes, type RequestUser } from './serving/delegated-auth.ts';
 export { delegationFlags, reviewClients } from './serving/review-clients.ts';
 export { leadership, serveSecurely, servingFlags, type ServingOptions } from './serving/secure-serving.ts';

@@ -2,7 +2,7 @@ import { manifestFile, manifestName, type MemberStatus, type OpenLab } from '@ku
 import { withoutManifests } from '@kubelab/lab/folder';
 import { findMember, lastError, type MemberPlan } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
-import { entriesSince, podFailure, repeatedExit } from '../core/node-log.ts';
+import { entriesSince, hasLostElection, podFailure, repeatedExit } from '../core/node-log.ts';
 import { nameFlag } from '../core/text.ts';
 import { examineUnits } from './node-units.ts';
 
@@ -53,10 +53,10 @@ export class FailingMembers {
     }
     const worst = this.#worst(states);
     if (worst === undefined) return undefined;
-    const reason = lastError(await this.#lab.driver.lastLines(this.#lab, worst.member));
+    const lines = await this.#lab.driver.lastLines(this.#lab, worst.member);
+    const reason = lastError(lines);
     const text = `${worst.member.name} has exited ${worst.ends === 1 ? 'once' : `${worst.ends} times`}: ${reason}`;
-    // Restarts after a lost leader election are not fatal, because on a busy machine a leader often renews its Lease too late.
-    if (worst.ends < EXITS_MAX || reason.includes('leader election lost')) return text;
+    if (worst.ends < EXITS_MAX || hasLostElection(entriesSince(lines, this.#sinceMs))) return text;
     return this.#fail(worst.member, text);
   }
 
@@ -108,9 +108,9 @@ export class FailingMembers {
         );
         if (failure === undefined) continue;
         if (!failure.isCrashing) this.#fail(node, `${member.name} cannot start on ${host}: ${failure.why}`);
-        const reason = lastError(await driver.lastLines(lab, member));
-        if (!reason.includes('leader election lost'))
-          this.#fail(member, `${member.name} keeps exiting: ${reason}`);
+        const lines = await driver.lastLines(lab, member);
+        if (!hasLostElection(entriesSince(lines, 0)))
+          this.#fail(member, `${member.name} keeps exiting: ${lastError(lines)}`);
       }
     }
   }

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createLogger } from '@kubelab/component-base';
+import { FakeClock, settle } from '@kubelab/component-base/testing';
+import { ProcessManager } from '@kubelab/lab/processes';
 import { entriesSince, podFailure, repeatedExit } from './node-log.ts';
 
 const line = (level: string, fields: object) =>
@@ -33,16 +36,21 @@ test('a static pod that cannot start is explained by its event or by the error i
     why: 'why Failed',
   });
   const invalid = line('error', {
-    msg: 'Could not process manifest file',
+    msg: 'bad manifest file',
     path: '/m/etcd.yaml',
     err: 'line 3',
   });
   assert.match(failureOf(started, invalid)?.why ?? '', /manifest file: line 3/);
 });
 
-test('a process keeps exiting once its restarts are eight seconds apart, and older lines do not count', () => {
-  const exits = [4000, 8000].map((delayMs) => line('warn', { process: 'containerd', delayMs }));
-  assert.equal(repeatedExit(entriesSince(exits.slice(0, 1), 0)), undefined);
-  assert.equal(repeatedExit(entriesSince(exits, 0))?.process, 'containerd');
-  assert.equal(repeatedExit(entriesSince(exits, Date.UTC(2031))), undefined);
+test('a process keeps exiting after its fourth exit in a row, and older lines do not count', async () => {
+  const lines: string[] = [];
+  const clock = new FakeClock();
+  const crash = () => ({ pid: 1, ended: Promise.resolve('exit 1'), signal() {}, pause() {}, resume() {} });
+  const log = createLogger('node', 'info', [{ write: (text) => lines.push(text) }]);
+  new ProcessManager(crash, clock, log).start('containerd', { command: 'containerd', args: [] });
+  while (lines.length < 4) await settle().then(() => clock.advance(1000));
+  assert.equal(repeatedExit(entriesSince(lines.slice(0, 3), 0)), undefined);
+  assert.equal(repeatedExit(entriesSince(lines, 0))?.process, 'containerd');
+  assert.equal(repeatedExit(entriesSince(lines, Date.now() + 1000)), undefined);
 });

@@ -1,9 +1,11 @@
 /** Finds in a node's log the processes and static pods that keep failing while the node itself keeps running. Pure. */
+import type { LEADERSHIP_LOST } from '@kubelab/client';
 import { attempt } from '@kubelab/component-base';
 import { readableLine } from '@kubelab/lab/plan';
 
 export interface LogEntry {
   readonly line: string;
+  readonly level?: string;
   readonly ts?: string;
   readonly msg?: string;
   /** The fields of the kubelet's lines about a static pod or its manifest. */
@@ -13,11 +15,11 @@ export interface LogEntry {
   readonly path?: string;
   /** The fields of the node's line about a process that has exited. */
   readonly process?: string;
-  readonly delayMs?: number;
+  readonly exitsInRow?: number;
 }
 
-/** A node waits this long before it restarts a process that has exited four times in a row. */
-const CRASH_LOOP_DELAY_MS = 8000;
+/** A node's process that has exited this many times in a row is not expected to recover. */
+const EXITS_MAX = 4;
 /**
  * How many events with each reason show that a pod will not recover. The second `BackOff` follows the third exit. `Failed` is also the
  * reason of a failed pull, which is normal until the lab's image server has started.
@@ -39,9 +41,12 @@ export function entriesSince(lines: readonly string[], sinceMs: number): LogEntr
 
 /** Returns the last line about a process of the node that keeps exiting, such as its kubelet or its container runtime. */
 export function repeatedExit(entries: readonly LogEntry[]): LogEntry | undefined {
-  return entries.findLast(
-    ({ delayMs = 0, process }) => process !== undefined && delayMs >= CRASH_LOOP_DELAY_MS,
-  );
+  return entries.findLast(({ exitsInRow = 0, process }) => process !== undefined && exitsInRow >= EXITS_MAX);
+}
+
+/** Reports whether a component has lost its Lease, which on a busy machine it often renews too late. */
+export function hasLostElection(entries: readonly LogEntry[]): boolean {
+  return entries.some(({ reason }) => reason === ('LeadershipLost' satisfies typeof LEADERSHIP_LOST));
 }
 
 /** Explains why a static pod does not run. Returns undefined if it may still start. `file` is the name of its manifest. */
@@ -50,8 +55,7 @@ export function podFailure(
   pod: string,
   file: string,
 ): { readonly isCrashing: boolean; readonly why: string } | undefined {
-  const isInvalid = ({ msg, path }: LogEntry) =>
-    msg === 'Could not process manifest file' && path?.endsWith(`/${file}`) === true;
+  const isInvalid = ({ level, path }: LogEntry) => level === 'error' && path?.endsWith(`/${file}`) === true;
   // Only events count, and not those of probes, which also fail while a container is starting or has just exited.
   const isEvent = (entry: LogEntry) =>
     entry.pod === pod &&
@@ -64,7 +68,7 @@ export function podFailure(
   if (isInvalid(last)) return { isCrashing: false, why: readableLine(last.line) };
   // An edited manifest is a new pod, with another uid.
   const own = about.filter(({ podUID }) => podUID === last.podUID);
-  const warnings = own.filter(({ line }) => line.includes('"level":"warn"'));
+  const warnings = own.filter(({ level }) => level === 'warn');
   const latest = warnings.at(-1);
   const hasRecovered = own.findLastIndex(({ reason }) => reason === 'Started') > own.indexOf(latest ?? last);
   const count = warnings.filter(({ reason }) => reason === latest?.reason).length;

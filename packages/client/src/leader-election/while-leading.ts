@@ -36,6 +36,9 @@ export const leaderElectionFlags = {
   },
 } as const satisfies FlagSpecs;
 
+/** The `reason` of the log entry by which tools tell an exit after a lost election from a crash. */
+export const LEADERSHIP_LOST = 'LeadershipLost';
+
 /** Starts `work` when the lease is acquired, or immediately without `--leader-elect`. Its signal is aborted when leadership ends. */
 export function whileLeading(
   { flags, clock, random, log, signal, onStop, fatal }: ComponentContext<typeof leaderElectionFlags>,
@@ -59,6 +62,10 @@ export function whileLeading(
       random,
       log,
       onStartedLeading,
+      onStoppedLeading() {
+        log.warn('no longer the leader', { reason: LEADERSHIP_LOST });
+        lease.onStoppedLeading();
+      },
     },
     signal,
   ).catch((error: unknown) => fatal('leader election failed', error));

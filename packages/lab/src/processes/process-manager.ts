@@ -62,7 +62,8 @@ interface Kept {
   state: KeptState;
   process?: RunningProcess | undefined;
   restarts: number;
-  backoffMs: number;
+  /** How often the process has exited since it last ran steadily or was started on request. */
+  exitsInRow: number;
   startedMs: number;
   timer?: Timer | undefined;
   /** Set if a start was requested while the old process was still stopping. */
@@ -113,7 +114,7 @@ export class ProcessManager {
     if (kept.state === 'running') return;
     if (kept.state === 'paused') return this.resume(name);
     kept.timer?.cancel();
-    kept.backoffMs = BACKOFF_MIN_MS;
+    kept.exitsInRow = 0;
     this.#run(name, kept);
   }
 
@@ -164,7 +165,7 @@ export class ProcessManager {
   }
 
   #new(spec: ProcessSpec): Kept {
-    return { spec, state: 'down', restarts: 0, backoffMs: BACKOFF_MIN_MS, startedMs: 0 };
+    return { spec, state: 'down', restarts: 0, exitsInRow: 0, startedMs: 0 };
   }
 
   #markDown(kept: Kept): RunningProcess | undefined {
@@ -199,12 +200,12 @@ export class ProcessManager {
       kept.state = 'down';
       return;
     }
-    if (this.#clock.monotonic() - kept.startedMs >= STEADY_MS) kept.backoffMs = BACKOFF_MIN_MS;
-    const delayMs = kept.backoffMs;
-    kept.backoffMs = Math.min(BACKOFF_MAX_MS, delayMs * 2);
+    if (this.#clock.monotonic() - kept.startedMs >= STEADY_MS) kept.exitsInRow = 0;
+    const exitsInRow = ++kept.exitsInRow;
+    const delayMs = Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** (exitsInRow - 1));
     kept.state = 'waiting';
     kept.restarts++;
-    this.#log.warn('exited unexpectedly; restarting', { process: name, how, delayMs });
+    this.#log.warn('exited unexpectedly; restarting', { process: name, how, exitsInRow, delayMs });
     kept.timer = this.#clock.setTimer(delayMs, () => this.#run(name, kept));
   }
 }

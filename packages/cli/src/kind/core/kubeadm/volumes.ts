@@ -42,7 +42,7 @@ const OWN_PKI: Readonly<Record<Part, RegExp | undefined>> = {
 
 const FILE_FLAG = /(file|-path|(?<!^runtime)-config|^config)$/;
 /** Other flags that can name a file. In the remaining flags, a slash starts a URL path, an etcd key or a name. */
-const PATH_FLAG = /(certificate|authority|key|dir|kubeconfig)$/;
+const PATH_FLAG = /(certificate|authority|key|dir|kubeconfig|outputs)$/;
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
 
 /**
