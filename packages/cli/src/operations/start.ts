@@ -21,7 +21,7 @@ import {
   membersOf,
   withoutStandby,
 } from '@kubelab/lab/plan';
-import { startProxy } from '@kubelab/lab/processes';
+import { standardUmask, startProxy } from '@kubelab/lab/processes';
 import { labSite, saveFirstReady, SaveFolder } from '@kubelab/lab/saves';
 import { setStopping } from '../cluster/end-pods.ts';
 import { FailingMembers } from '../cluster/failing.ts';
@@ -69,6 +69,7 @@ export async function startMembers(lab: OpenLab, members: readonly MemberPlan[])
  * part of the lab to become ready.
  */
 export async function bringUp(lab: OpenLab, report: Reporter, waitMs = READY_MS): Promise<StartedLab> {
+  using _umask = standardUmask();
   const state = (await lab.folder.read()) ?? lab.state;
   const open: OpenLab = { ...lab, state };
   // Rewrite the record that reserves the lab's ports and subnet. The record is stored in /tmp, so a reboot may have deleted it.

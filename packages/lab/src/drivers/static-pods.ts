@@ -10,6 +10,7 @@ import { describeLab } from '../core/description.ts';
 import type { LabPlan, MemberPlan } from '../core/plan.ts';
 import { writeEmptyImage } from '../images/empty-image.ts';
 import { run } from '../run.ts';
+import { standardUmask } from '../umask.ts';
 import type { DriverLab, StartOptions } from './driver.ts';
 
 const MANIFESTS = 'manifests';
@@ -52,6 +53,7 @@ export async function placePodFiles(
   { manifest, credentials = {} }: PodFiles,
   { onNode, keepsFilesMissing = false }: StartOptions & { readonly onNode?: OnNode | undefined } = {},
 ): Promise<void> {
+  using _umask = standardUmask();
   const node = new NodeConfig(lab, member, onNode);
   const place = async (file: string, text: string, mode: number, earlier?: string) => {
     const record = node.recordOf(file);

@@ -10,3 +10,4 @@ export { spawnProcess } from '../processes/spawn.ts';
 export { startProxy, stopProxy } from '../proxy/control.ts';
 export { areChildrenShielded, outputOf, run, runHere, shieldChildren, tryRun } from '../run.ts';
 export { CRIO_PROGRAMS_FOLDER, findProgram, isProgram, missingTools } from '../tools.ts';
+export { standardUmask } from '../umask.ts';

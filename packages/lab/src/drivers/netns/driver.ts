@@ -176,7 +176,8 @@ export class NetnsDriver extends ProcessDriver {
     const pid = (await this.status(lab)).get(node.name)?.pid;
     if (pid === undefined) throw new Error(`${node.name} is not running`);
     const namespaces = ['--mount', '--uts', '--ipc', '--net', '--pid'];
-    return ['nsenter', '--target', await firstProcess(pid), ...namespaces, '--', ...args];
+    const withUmask = ['sh', '-c', 'umask 022 && exec "$@"', 'sh'];
+    return [...withUmask, 'nsenter', '--target', await firstProcess(pid), ...namespaces, '--', ...args];
   }
 
   async resolves({ plan }: DriverLab, node: MemberPlan, name: string): Promise<boolean> {

@@ -3,6 +3,8 @@
 # Usage: init.sh NAME CGROUP DATA HIDDEN COMMAND...
 name=$1; cgroup=$2; data=$3; hidden=$4; shift 4
 
+# With a stricter umask, non-root containers could not even open their root folder.
+umask 022
 hostname "$name"
 mount --make-rprivate /
 

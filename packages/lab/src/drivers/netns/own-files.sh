@@ -29,10 +29,7 @@ in_user_namespace=
 
 lower_root=/ lower_etc=/etc
 if [ -n "${KUBELAB_ALLOWED:-}" ]; then
-  mask=$(umask)
-  umask 022
   . "$scripts/allowlist.sh"
-  umask "$mask"
   lower_root=base lower_etc=base-etc
 elif [ -n "$in_user_namespace" ]; then
   . "$scripts/locked-mounts.sh"
