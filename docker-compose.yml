@@ -43,6 +43,11 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -82,6 +87,11 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -121,6 +131,11 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -160,6 +175,11 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -209,6 +229,11 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -258,6 +283,11 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -285,6 +315,11 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -318,6 +353,11 @@ services:
       - seccomp=unconfined
       - apparmor=unconfined
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -386,6 +426,11 @@ services:
       - seccomp=unconfined
       - apparmor=unconfined
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -454,6 +499,11 @@ services:
       - seccomp=unconfined
       - apparmor=unconfined
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -520,6 +570,11 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -562,6 +617,11 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -604,6 +664,11 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -629,6 +694,11 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -654,6 +724,11 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully

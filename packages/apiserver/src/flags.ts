@@ -246,17 +246,17 @@ const OWN_FLAGS = {
   'audit-log-path': { type: 'string', description: "the file of the audit log, or '-' for standard output" },
   'audit-log-maxage': {
     type: 'number',
-    default: 0,
+    default: 366,
     description: 'how many days rotated audit logs are kept; 0 means no limit',
   },
   'audit-log-maxbackup': {
     type: 'number',
-    default: 0,
+    default: 100,
     description: 'how many rotated audit logs are kept; 0 means all',
   },
   'audit-log-maxsize': {
     type: 'number',
-    default: 0,
+    default: 100,
     description: 'the size in megabytes at which the audit log is rotated; 0 means never',
   },
   'audit-webhook-config-file': {

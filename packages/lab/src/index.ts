@@ -2,7 +2,9 @@
 export type { DriverLab, MemberState, MemberStatus, TerminalOptions } from './drivers/driver.ts';
 export { askSupervisor, serveSupervisor, type SupervisorRequest } from './drivers/supervisor-protocol.ts';
 export { lastFault, type LastFault, logFault, loggedFaults, loggedResets } from './fault-log.ts';
+export { withdrawClaim } from './folder/claims.ts';
 export { LabFolder, labHome, labNames, type LabState } from './folder/folder.ts';
+export { withRemovalLock } from './folder/locks.ts';
 export * from './open.ts';
 export { inTurns, isOperation, operate, type Operation, OPERATIONS } from './operate.ts';
 export type { MemberLog, RunningLab, RunningMember, ShownMember, StoreAccess, Usage } from './running-lab.ts';

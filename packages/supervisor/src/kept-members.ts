@@ -32,6 +32,7 @@ export class KeptMembers {
   readonly host: MemberHost;
   #recorded = Promise.resolve();
   #isRecordDue = false;
+  #lastState: LabState | undefined;
   #standbyTimer: Timer | undefined;
 
   constructor(folder: LabFolder, clock: Clock, log: Logger) {
@@ -86,6 +87,13 @@ export class KeptMembers {
     await this.#recorded;
   }
 
+  /** Kills all members. Returns the plan that they were last started with. */
+  async killAll(): Promise<LabPlan | undefined> {
+    this.#standbyTimer?.cancel();
+    await Promise.all(this.manager.list().map(({ name }) => this.manager.kill(name)));
+    return this.#lastState?.plan;
+  }
+
   #startWanted({ plan, down }: LabState, members: readonly MemberPlan[]): void {
     // Look up each member again, because the plan may have changed since `members` was computed.
     for (const member of members.flatMap(({ name }) => findMember(plan, name) ?? [])) {
@@ -111,6 +119,7 @@ export class KeptMembers {
   async #readState(): Promise<LabState> {
     const state = await this.folder.read();
     if (state === undefined) throw new Error(`there is no lab "${this.folder.name}"`);
+    this.#lastState = state;
     return state;
   }
 }

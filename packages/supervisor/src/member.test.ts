@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { silentLogger, startMember } from '@kubelab/component-base';
+import { attempt, silentLogger, startMember } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { askSupervisor, LabFolder, type SupervisorRequest } from '@kubelab/lab';
 import { testPlan } from '@kubelab/lab/testing';
@@ -28,7 +28,7 @@ async function supervise(t: TestContext) {
     const reply = await askSupervisor(folder.socket, request);
     return reply?.ok === true ? reply.processes[0] : undefined;
   };
-  return { running, ask };
+  return { running, ask, folder };
 }
 
 test('two supervisors in one process each control only their own components, and stop independently', async (t) => {
@@ -44,4 +44,12 @@ test('two supervisors in one process each control only their own components, and
 
   await b.running.stop();
   assert.throws(() => process.kill(pid, 0), /ESRCH/);
+});
+
+test("the members end when the lab's folder is deleted", async (t) => {
+  const { ask, folder } = await supervise(t);
+  const pid = (await ask({ op: 'status' }))?.pid;
+  assert.ok(pid !== undefined);
+  await rm(folder.path, { recursive: true, maxRetries: 3 });
+  await eventually('the member has exited', () => attempt(() => process.kill(pid, 0)) !== true, 30_000);
 });

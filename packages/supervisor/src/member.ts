@@ -2,8 +2,9 @@ import { rm } from 'node:fs/promises';
 import type { ComponentOptions } from '@kubelab/component-base';
 import { LabFolder, labHome, serveSupervisor, type SupervisorRequest } from '@kubelab/lab';
 import { describeLab, SUPERVISOR } from '@kubelab/lab/plan';
-import { endLeftovers } from '@kubelab/lab/processes';
+import { endLeftovers, watchDeletion } from '@kubelab/lab/processes';
 import { BackgroundTask } from './background-task.ts';
+import { removeDeletedLab } from './deleted-lab.ts';
 import { KeptMembers } from './kept-members.ts';
 import type * as tasks from './tasks.ts';
 
@@ -38,8 +39,10 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     const marks = task('markNodes', 'could not start syncing node labels and taints');
     const links = task('connectMachines', 'could not connect nodes on other machines');
     const routes = task('keepRoutes', 'could not add host routes to pods and Services');
-    for (const each of [control, pods, marks, links, routes]) onStop(() => each.stop());
-    for (const each of [control, pods, marks]) each.startLater();
+    const logs = task('limitLogs', 'could not start rotating the logs');
+    const background = [control, pods, marks, links, routes, logs];
+    for (const each of background) onStop(() => each.stop());
+    for (const each of [control, pods, marks, logs]) each.startLater();
     if (plan.listen !== undefined) links.startLater();
     const { hasBridge, hasControlPlane } = describeLab(plan);
     if (hasBridge && hasControlPlane) routes.startLater();
@@ -54,6 +57,14 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
       return { ok: true, pid: process.pid, processes };
     });
     onStop(() => void server.close());
+
+    // 5. End the lab if its folder is deleted. A graceful exit could unlink the socket of a new supervisor.
+    const end = (error?: unknown) => fatal("the lab's folder was deleted", error);
+    const remove = async () => {
+      await Promise.all(background.map((each) => each.stop()));
+      await removeDeletedLab(members, server);
+    };
+    onStop(watchDeletion(folder.path, { clock, log }, () => void remove().then(end, end)));
     log.info('supervising', { members: plan.members.length });
 
     async function carryOut(request: SupervisorRequest): Promise<void> {

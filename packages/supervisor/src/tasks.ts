@@ -5,6 +5,7 @@ import { ApiClient, readTlsFiles } from '@kubelab/lab/api';
 import { recordedMarks } from '@kubelab/lab/folder';
 import { applyLinks, keepHostRoutes } from '@kubelab/lab/netns';
 import { describeLab, fromHost, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { rotateLogs } from '@kubelab/lab/processes';
 import type { StopTask } from './background-task.ts';
 import { MemberPods } from './cluster/member-pods.ts';
 import { keepLinks, keepMarks } from './cluster/nodes.ts';
@@ -13,6 +14,8 @@ import { listenForControl } from './control/serve.ts';
 import { supervisedLab } from './control/supervised-lab.ts';
 import { memberPods, type WantedPod } from './core/member-pods.ts';
 import type { KeptMembers } from './kept-members.ts';
+
+const ROTATE_MS = 10_000;
 
 /** Serves the control service, if the lab has a dashboard. */
 export async function serveDashboard({ folder, clock }: KeptMembers): Promise<StopTask | undefined> {
@@ -66,6 +69,20 @@ export async function keepRoutes({ folder, manager, clock, log }: KeptMembers): 
     !existsSync(folder.cutFile(name)) &&
     manager.list().some((process) => process.name === name && process.state === 'running');
   return keepHostRoutes({ clock, log }, async () => (await folder.read())?.plan, isUp);
+}
+
+/** Limits the size of every log in the lab's folder, including the supervisor's own. */
+export async function limitLogs({ folder, clock, log }: KeptMembers): Promise<StopTask> {
+  const rotate = () => {
+    timer = clock.setTimer(ROTATE_MS, rotate);
+    try {
+      rotateLogs(join(folder.path, 'logs'));
+    } catch (err) {
+      log.warn('could not rotate the logs', { err });
+    }
+  };
+  let timer = clock.setTimer(0, rotate);
+  return () => timer.cancel();
 }
 
 /** Returns the URL of the lab's API server, or undefined if the folder only contains a node that joined another lab. */

@@ -1,5 +1,6 @@
 import {
   closeSync,
+  copyFileSync,
   fstatSync,
   lstatSync,
   mkdirSync,
@@ -7,10 +8,12 @@ import {
   readdirSync,
   renameSync,
   rmSync,
+  truncateSync,
   writeSync,
 } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import type { Clock } from '@kubelab/component-base';
+import { hasCode } from '@kubelab/component-base/errors';
 
 export interface LogFileOptions {
   /** `-` means standard output. */
@@ -64,12 +67,21 @@ export class LogFile {
 
   #rotate(): void {
     const { path, maxBackups, maxAge } = this.#options;
-    closeSync(this.#descriptor);
     const extension = extname(path);
     const stem = basename(path, extension);
     const time = new Date(this.#clock.now()).toISOString().slice(0, -1).replaceAll(':', '-');
-    renameSync(path, join(dirname(path), `${stem}-${time}${extension}`));
+    const backup = join(dirname(path), `${stem}-${time}${extension}`);
+    try {
+      renameSync(path, backup);
+    } catch (error) {
+      // A file that is mounted into a container on its own cannot be renamed.
+      if (!hasCode(error, 'EBUSY')) throw error;
+      copyFileSync(path, backup);
+      truncateSync(path);
+    }
+    const previous = this.#descriptor;
     [this.#descriptor, this.#bytes] = this.#open();
+    closeSync(previous);
     const shape = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}$/;
     const timeOf = (name: string) => name.slice(stem.length + 1, name.length - extension.length);
     const old = readdirSync(dirname(path))

@@ -7,6 +7,7 @@ import {
   CONTAINER_PATHS,
   DNS_OPTION,
   IPV6_SYSCTLS,
+  LOG_LIMITS,
   NODE_ENTRY,
   NODE_PRIVILEGES,
   nodeLimits,
@@ -152,6 +153,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
     restart: 'unless-stopped',
     security_opt: [WITHOUT_SELINUX_LABEL],
     stop_grace_period: '20s',
+    logging: { driver: 'json-file', options: { ...LOG_LIMITS } },
     depends_on: dependencies(plan, member),
     ...ports(member),
   };

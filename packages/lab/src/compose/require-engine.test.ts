@@ -35,3 +35,12 @@ test('each optional capability of a node can be overridden with a KUBELAB_CAP_* 
   assert.deepEqual(fixed, ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE']);
   assert.ok(capabilities.length > fixed.length);
 });
+
+test('every service that keeps running has a log limit', () => {
+  const services = composeFile()['services'] as Record<
+    string,
+    { logging?: { options: Record<string, string> } }
+  >;
+  const unlimited = Object.keys(services).filter((name) => !services[name]?.logging?.options['max-size']);
+  assert.deepEqual(unlimited, ['init', 'kubectl']);
+});

@@ -62,7 +62,7 @@ export function extraArgsOf(
 ): Readonly<Record<string, string>> | undefined {
   const { kind, address = '0.0.0.0' } = member;
   if (!isPart(kind)) return undefined;
-  const args = plan.extraArgs?.[kind] ?? {};
+  const args = withAuditLimit(plan.extraArgs?.[kind] ?? {});
   const mounts = plan.componentMounts?.[kind];
   const files = componentFiles(args, mounts ?? []);
   const place = (flag: string, word: string) => {
@@ -78,4 +78,10 @@ export function extraArgsOf(
       return [flag, words.replaceAll(/[^,\n]+/g, (word) => place(flag, word))];
     }),
   );
+}
+
+/** Kubernetes keeps 10 GB of audit logs by default. A lab keeps 300 MB, unless the user sets any limit. */
+function withAuditLimit(args: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  const hasLimit = Object.keys(args).some((flag) => flag.startsWith('audit-log-max'));
+  return hasLimit || (args[AUDIT_LOG] ?? '-') === '-' ? args : { ...args, 'audit-log-maxbackup': '2' };
 }

@@ -60,7 +60,8 @@ export abstract class ProcessDriver implements Driver {
     // Skip the kill if no supervisor is running, which can happen when the lab is down.
     if (await isSupervised(lab)) await this.kill(lab, member);
     const { folder } = lab;
-    for (const path of [folder.data(member.name), folder.config(member.name), folder.log(member.name)])
+    const log = folder.log(member.name);
+    for (const path of [folder.data(member.name), folder.config(member.name), log, `${log}.1`])
       await removeTree(path);
   }
   pause(lab: DriverLab, { name }: MemberPlan): Promise<void> {
@@ -124,8 +125,9 @@ export abstract class ProcessDriver implements Driver {
   }
 
   logCommand(lab: DriverLab, { name }: MemberPlan, follow: boolean): Promise<readonly string[]> {
-    const words = ['tail', '-n', follow ? '100' : '+1', ...(follow ? ['-F'] : []), lab.folder.log(name)];
-    return Promise.resolve(words);
+    const log = lab.folder.log(name);
+    const rotated = pathExists(`${log}.1`) ? [`${log}.1`] : [];
+    return Promise.resolve(follow ? ['tail', '-n', '100', '-F', log] : ['cat', ...rotated, log]);
   }
 
   /** Returns a command line that runs kubelab on the node. It uses the host's own kubelab, because the node can see the host's files. */
@@ -207,6 +209,8 @@ async function ensureSupervisor({ folder, plan }: DriverLab): Promise<void> {
   // A second supervisor would kill the members of the first.
   await using _lock = await takeBriefLock(folder.path, 'starting-supervisor');
   if (await isReady()) return;
+  // The user may have deleted the logs to free space.
+  await mkdir(join(folder.path, 'logs'), { recursive: true, mode: 0o700 });
   // In a light lab, the API server runs in the supervisor's process, so that process is sized like an API server.
   const sizedAs = plan.light === true ? 'apiserver' : 'supervisor';
   const child = spawnDetached(

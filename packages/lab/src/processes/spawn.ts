@@ -67,12 +67,12 @@ function signalDescendants(pid: number, signal: NodeJS.Signals): void {
   }
 }
 
-/** Opens the log file for appending. If the disk is full, returns `ignore`, so that the member runs without a log. */
+/** Opens the log file for appending. If the disk is full or the folder is gone, the member runs without a log. */
 function openLog(path: string): number | 'ignore' {
   try {
     return openSync(path, 'a', 0o600);
   } catch (error) {
-    if (hasCode(error, 'ENOSPC', 'EDQUOT')) return 'ignore';
+    if (hasCode(error, 'ENOSPC', 'EDQUOT', 'ENOENT')) return 'ignore';
     throw error;
   }
 }

@@ -14,6 +14,7 @@ export async function startProxy({ folder, plan }: OpenLab): Promise<void> {
   const words = [
     'proxy',
     `--port=${port}`,
+    `--lab-folder=${folder.path}`,
     `--server=https://${fromHost(plan, balancerOf(plan), 'rest')}`,
     `--certificate-authority=${join(folder.path, 'pki/ca.crt')}`,
     `--client-certificate=${join(folder.path, 'pki/admin.crt')}`,

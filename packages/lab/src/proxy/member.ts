@@ -10,6 +10,7 @@ import {
   IDLE_CONNECTION,
   rejectMalformedRequest,
 } from '@kubelab/component-base/http';
+import { watchDeletion } from '../processes/watch-deletion.ts';
 import { readTlsFiles } from '../request.ts';
 
 const proxyFlags = {
@@ -26,6 +27,7 @@ const proxyFlags = {
     description: 'the certificate with which requests are sent',
   },
   'client-key': { type: 'string', required: true, description: 'the key of the client certificate' },
+  'lab-folder': { type: 'string', description: "a lab's folder; the proxy exits when it is deleted" },
 } as const;
 
 /**
@@ -39,7 +41,7 @@ export const proxy: ComponentOptions<typeof proxyFlags> = {
   name: 'proxy',
   summary: 'Serves the API on loopback without credentials, as the administrator.',
   flags: proxyFlags,
-  async start({ flags, log, onStop }) {
+  async start({ flags, clock, log, onStop, stop }) {
     const tls = await readTlsFiles(
       flags['certificate-authority'],
       flags['client-certificate'],
@@ -67,6 +69,7 @@ export const proxy: ComponentOptions<typeof proxyFlags> = {
       server.close().closeAllConnections();
       for (const socket of tunnels) socket.destroy();
     });
+    if (flags['lab-folder'] !== undefined) onStop(watchDeletion(flags['lab-folder'], { clock, log }, stop));
     log.info('proxying', { port: flags.port, server: flags.server });
 
     function forward(incoming: IncomingMessage, response: ServerResponse): void {

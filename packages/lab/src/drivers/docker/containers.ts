@@ -126,6 +126,7 @@ export const WITHOUT_SELINUX_LABEL = 'label=disable';
  * that of a stopped member, to the machine's DNS server.
  */
 export const DNS_OPTION = 'ndots:0';
+export const LOG_LIMITS = { 'max-size': '20m', 'max-file': '2' };
 
 /** Returns a container's `docker run --detach` arguments and their hash, which is used to detect an outdated container. Pure. */
 export function containerSpec(
@@ -155,7 +156,8 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
     sharing.flatMap((each) => ['--network-alias', each.name]),
     // The engine restarts a container that exits, unless it was stopped or killed on request.
     ['--restart', 'unless-stopped', '--stop-timeout', '20'],
-    ['--log-driver', 'json-file', '--log-opt', 'max-size=20m', '--log-opt', 'max-file=2'],
+    ['--log-driver', 'json-file'],
+    Object.entries(LOG_LIMITS).flatMap(([name, value]) => ['--log-opt', `${name}=${value}`]),
     sharing.flatMap((each) => ['--volume', `${context.config(each.name)}:${containerPaths(each).config}:ro`]),
     bindMounts(
       sharing.flatMap(({ kind }) => componentMounts(plan, kind)),

@@ -11,6 +11,7 @@ import { describeLab } from '../../core/description.ts';
 import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
 import { certifyAddresses } from '../../folder/pki.ts';
+import { rotateLogs } from '../../processes/rotate-logs.ts';
 import { run, tryRun } from '../../run.ts';
 import type { Place } from '../../saves/volume-archive.ts';
 import {
@@ -77,6 +78,8 @@ interface Container extends MemberStatus {
 export class DockerDriver implements Driver {
   async prepare(lab: DriverLab, tell: (line: string) => void): Promise<void> {
     await refuseOtherLabs(lab);
+    // Only the proxy and the lessons' tutor log here.
+    rotateLogs(join(lab.folder.path, 'logs'));
     const engine = await engineKind();
     await prepareEngine(lab, engine);
     const image = await ensureImage(tell, describeLab(lab.plan));
