@@ -1,4 +1,4 @@
-import { nearest, UsageError } from '@kubelab/component-base';
+import { expecting, nearest, UsageError } from '@kubelab/component-base';
 import { COMPOSE_LAB } from './compose/plan.ts';
 import { describeLab } from './core/description.ts';
 import { listNames, namesOf } from './core/member-ranges.ts';
@@ -75,6 +75,16 @@ export async function setDown(
   // state file, `kubelab down` would remove the folder.
   if (!describeLab(lab.plan).managesMembers) return;
   await lab.folder.update((state) => ({ ...state, down: [...new Set(change(state.down))] }));
+}
+
+/**
+ * Records that these members are down, unless the disk is full, when stopping must still work. The record only
+ * keeps a new supervisor from starting them.
+ */
+export async function markDown(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
+  await setDown(lab, (down) => [...down, ...members.map(({ name }) => name)]).catch(
+    expecting('ENOSPC', 'EDQUOT'),
+  );
 }
 
 /**

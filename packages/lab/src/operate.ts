@@ -1,7 +1,7 @@
 import type { MemberPlan } from './core/plan.ts';
 import { requireOwnContainers } from './drivers/docker/shared-container.ts';
 import { logFault, noteFault, type Operation, OPERATIONS } from './fault-log.ts';
-import { type OpenLab, setDown } from './open.ts';
+import { markDown, type OpenLab, setDown } from './open.ts';
 
 export { type Operation, OPERATIONS };
 
@@ -28,7 +28,7 @@ export async function operate(
     await setDown(lab, (down) => down.filter((each) => !names.includes(each)));
     return logFault(lab.folder.images, operation, members, () => lab.driver.start(lab, members));
   }
-  if (operation === 'kill' || operation === 'stop') await setDown(lab, (down) => [...down, ...names]);
+  if (operation === 'kill' || operation === 'stop') await markDown(lab, members);
   await logFault(lab.folder.images, operation, members, () =>
     inTurns(members, (member) => lab.driver[operation](lab, member)),
   );

@@ -15,7 +15,7 @@ export const status = defineCommand({
   flags: {
     watch: toggle('keep updating until interrupted (-w)'),
     json: toggle(
-      'print JSON: {name, driver, members: [{name, kind, state, role, term, index, pid, container}]}',
+      'print JSON: {name, driver, members: [{name, kind, state, role, term, index, pid, container}], problems}',
     ),
   },
   async run({ flags }) {

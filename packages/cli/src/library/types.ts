@@ -65,6 +65,8 @@ export interface LabStatus {
   readonly name: string;
   readonly driver: string;
   readonly members: readonly LabMember[];
+  /** Only present if there is a problem, such as a full disk. */
+  readonly problems?: readonly string[];
 }
 
 export interface LabMember {

@@ -1,4 +1,4 @@
-import { inTurns, logFault, type OpenLab, setDown } from '@kubelab/lab';
+import { inTurns, logFault, markDown, type OpenLab } from '@kubelab/lab';
 import { requireOwnContainers } from '@kubelab/lab/docker';
 import type { MemberPlan } from '@kubelab/lab/plan';
 import { endPodsOf } from '../cluster/end-pods.ts';
@@ -6,13 +6,13 @@ import { endPodsOf } from '../cluster/end-pods.ts';
 /** Stops all members and keeps their data. */
 export async function stopLab(lab: OpenLab): Promise<void> {
   await logFault(lab.folder.images, 'stop', lab.plan.members, () => lab.driver.stopAll(lab));
-  await setDown(lab, () => lab.plan.members.map(({ name }) => name));
+  await markDown(lab, lab.plan.members);
 }
 
 /** Stops these members gracefully. A node terminates its pods first, like a machine that shuts down. */
 export async function stopMembers(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
   requireOwnContainers(lab.plan, members);
-  await setDown(lab, (down) => [...down, ...members.map(({ name }) => name)]);
+  await markDown(lab, members);
   const stopOne = async (member: MemberPlan) => {
     if (member.kind === 'node') await endPodsOf(lab, member);
     await lab.driver.stop(lab, member);

@@ -14,12 +14,15 @@ import {
   membersOf,
 } from '@kubelab/lab/plan';
 import { adminClient, storeClient } from '../cluster/clients.ts';
+import { fullDisk } from './full-disk.ts';
 
 /** The format of `kubelab status --json`, which scripts depend on. */
 export interface LabStatus {
   readonly name: string;
   readonly driver: string;
   readonly members: readonly MemberReport[];
+  /** A full disk, and the errors that etcd members report. Only present if there are any. */
+  readonly problems?: readonly string[];
 }
 
 export interface MemberReport {
@@ -61,7 +64,9 @@ const ELECTION_MS = 2000;
 
 /** Gathers the lab's status from the driver, each etcd member and the API. Sources that do not respond are left out. */
 export async function gatherView(lab: OpenLab): Promise<LabView> {
-  const asked = storeRoles(lab);
+  const disk = await fullDisk(lab.folder.path).catch(errorMessage);
+  const problems = disk === undefined ? [] : [disk];
+  const asked = storeRoles(lab, problems);
   const [states, stores, api] = await Promise.all([lab.driver.status(lab), asked, readApi(lab, asked)]);
   const members = describeLab(lab.plan).members.map(({ name, kind, program }): MemberReport => {
     const { state, pid, container, isCut } = states.get(name) ?? { state: 'down' };
@@ -69,17 +74,24 @@ export async function gatherView(lab: OpenLab): Promise<LabView> {
     return { name, kind, state, ...role, pid, container, isCut: isCut || undefined, program };
   });
   return {
-    status: { name: lab.plan.name, driver: lab.plan.driver, members },
+    status: {
+      name: lab.plan.name,
+      driver: lab.plan.driver,
+      members,
+      ...(problems.length > 0 && { problems: problems.toSorted() }),
+    },
     nodes: api.nodes,
     apiError: api.error,
   };
 }
 
-async function storeRoles(lab: OpenLab): Promise<Map<string, Role>> {
+/** Asks each etcd member for its role, and adds the errors that it reports to `problems`. */
+async function storeRoles(lab: OpenLab, problems: string[]): Promise<Map<string, Role>> {
   using client = await storeClient(lab);
   const roles = new Map<string, Role>();
   const ask = async (name: string, endpoint: string) => {
     const status = await client.status(endpoint);
+    problems.push(...status.errors.map((error) => `${name}: ${error.trim()}`));
     const leads = String(status.leader) === String(status.header.memberId);
     const role = status.isLearner ? 'learner' : leads ? 'leader' : 'follower';
     roles.set(name, { role, term: Number(status.raftTerm), index: Number(status.raftIndex) });

@@ -31,6 +31,7 @@ export function renderView(view: LabView, palette: Palette): string {
     for (const [state, alike] of Map.groupBy(nodes, (node) => node.status))
       lines.push(summaryLine(state, alike, palette));
   else for (const node of nodes) lines.push(...nodeLines(node, palette));
+  for (const problem of status.problems ?? []) lines.push(palette.bad(`  ${problem}`));
   return `${lines.join('\n')}\n`;
 }
 

@@ -45,6 +45,7 @@ export function maintenanceService(member: Member) {
       storageVersion: STORAGE_VERSION,
       errors: [
         ...(member.leadership.leader === undefined ? ['etcdserver: no leader'] : []),
+        ...(member.isDiskFull ? [new EtcdError('diskFull').message] : []),
         ...machine.state.alarms
           .values()
           .map(({ memberID, alarm }) => `memberID:${memberID} alarm:${ALARM_NAMES[alarm]} `),

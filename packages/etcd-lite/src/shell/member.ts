@@ -125,6 +125,9 @@ export class Member {
       wal: this.#wal,
     };
   }
+  get isDiskFull(): boolean {
+    return this.#wal.isFull || this.#wal.isWaiting;
+  }
   get diskBytes(): number {
     return this.#wal.bytes + this.#checkpointer.bytes;
   }
