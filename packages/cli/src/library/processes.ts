@@ -6,6 +6,7 @@
  */
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
+import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { harmless } from '@kubelab/component-base/errors';
@@ -31,7 +32,9 @@ export class LabRunner {
   }
 
   get env(): NodeJS.ProcessEnv {
-    return { ...process.env, KUBELAB_HOME: this.#home };
+    // An IDE may run tests with a Node.js that is not in PATH.
+    const PATH = `${process.env.PATH ?? '/usr/bin:/bin'}:${dirname(process.execPath)}`;
+    return { ...process.env, PATH, KUBELAB_HOME: this.#home };
   }
 
   /** Runs a call in a helper process. Concurrent calls get separate helpers, because a lab's locks are held per process. */

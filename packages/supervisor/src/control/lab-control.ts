@@ -3,7 +3,7 @@ import { lastFault, type RunningLab } from '@kubelab/lab';
 import { isTurnTaken, SaveFolder } from '@kubelab/lab/saves';
 import { memberOfPod } from '../core/member-pods.ts';
 import { usageOfPods } from './member-usage.ts';
-import type { LabControl, StoreStatus } from './serve.ts';
+import type { LabControl } from './serve.ts';
 import { StoreReader } from './store-status.ts';
 
 /** The operations of the control service, for labs of every driver. */
