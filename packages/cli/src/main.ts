@@ -1,8 +1,9 @@
-import { errorMessage, harmless, hasCode, nearest, UsageError } from '@kubelab/component-base';
+import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
 import { COMPONENTS, runComponentHere } from '@kubelab/lab/self';
 import { COMMANDS, usage } from './commands/index.ts';
 import { commandFirst } from './core/leading-flags.ts';
 import { hintForOtherTools } from './core/other-tools.ts';
+import { diskHint } from './disk-errors.ts';
 import { flushOutput, outliveReaders } from './output.ts';
 import { asCalled } from './terminal.ts';
 
@@ -21,23 +22,13 @@ export async function main(argv: readonly string[]): Promise<number> {
   try {
     return await runCommand(commandFirst(argv));
   } catch (error) {
-    const hint = error instanceof UsageError && error.hint !== undefined ? `\nHint: ${error.hint}` : '';
+    const advice = (error instanceof UsageError ? error.hint : undefined) ?? (await diskHint(error));
+    const hint = advice === undefined ? '' : `\nHint: ${advice}`;
     process.stderr.write(asCalled(`Error: ${errorMessage(error)}${hint}\n`));
-    if (hasCode(error, 'ENOSPC', 'EDQUOT')) await explainFullDisk();
     if (process.env.KUBELAB_DEBUG !== undefined && error instanceof Error)
       process.stderr.write(`${error.stack}\n`);
     return error instanceof UsageError ? 2 : 1;
   }
-}
-
-/** The error of a failed write often has no path, so name the labs' folder if its disk is the full one. */
-async function explainFullDisk(): Promise<void> {
-  const [{ labHome }, { fullDisk }] = await Promise.all([
-    import('@kubelab/lab'),
-    import('./status/full-disk.ts'),
-  ]);
-  const problem = await fullDisk(labHome()).catch(harmless('the error has already been printed'));
-  if (problem !== undefined) process.stderr.write(`Hint: ${problem}\n`);
 }
 
 async function runCommand(argv: readonly string[]): Promise<number> {

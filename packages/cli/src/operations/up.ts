@@ -1,5 +1,7 @@
+import { join } from 'node:path';
 import { harmless } from '@kubelab/component-base/errors';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { LabFolder, type LabState, logFault, type OpenLab, openCompose, openFolder } from '@kubelab/lab';
 import { claimPlan, takeCreationLock } from '@kubelab/lab/folder';
 import {
@@ -99,6 +101,9 @@ async function extendLab(
   );
   const down = plan.members.filter(({ name }) => state.down.includes(name));
   await logFault(folder.images, 'start', down, () => folder.create({ version: 1, plan, down: [] }));
+  // A lab without certificates has never started, because its creation was interrupted.
+  if (describeLab(plan).canBeSaved && !pathExists(join(folder.path, 'pki')))
+    await new SaveFolder(folder.images).setFirstDue(true);
   const lab = await openFolder(folder);
   await stopChanged(lab, state.plan);
   return lab;

@@ -137,8 +137,8 @@ class NodeConfig {
   }
 
   /**
-   * Reads a file, or returns undefined if it is missing. Returns an empty string if only root may read it or it is not a regular file, so that it
-   * counts as edited.
+   * Reads a file, or returns undefined if it is missing. Returns an empty string if only root may read it
+   * or it is not a regular file, so that it counts as edited.
    */
   async read(file: string): Promise<string | undefined> {
     try {
