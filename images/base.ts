@@ -9,6 +9,7 @@ import { PUBLIC_BASE } from '../packages/lab/src/drivers/docker/image.ts';
 import { run, tryRun } from '../packages/lab/src/run.ts';
 import { copyMachineFiles, LOCK_FILE } from './copied-base.ts';
 import { writeDebianBase } from './debian-base.ts';
+import { NATIVE_PLATFORM } from './docker-build.ts';
 
 /** How long to wait for the first output of an image pull. Once the download has started, there is no timeout. */
 const PULL_ANSWER_MS = 120_000;
@@ -57,7 +58,7 @@ function failureOf(attempt: Promise<void>): Promise<string | undefined> {
 
 const MACHINE: BaseSources = {
   platform: process.platform,
-  has: async (image) => (await tryRun(['docker', 'image', 'inspect', image])) !== undefined,
+  has: hasNative,
   pull,
   bootstrap: (image) => importBase(image, writeDebianBase),
   copy: (image) =>
@@ -67,9 +68,21 @@ const MACHINE: BaseSources = {
     }),
 };
 
+/** Reports whether the engine has the image, and not just a copy for another architecture. */
+async function hasNative(image: string): Promise<boolean> {
+  const found = await tryRun(['docker', 'image', 'inspect', '--format={{.Architecture}}', image]);
+  if (found === undefined) return false;
+  // podman's own client does not have this field.
+  const native = await tryRun(['docker', 'version', '--format={{.Server.Arch}}']);
+  return native === undefined || native === found;
+}
+
 function pull(image: string): Promise<void> {
   return new Promise((done, reject) => {
-    const child = spawn('docker', ['pull', image], { stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn('docker', ['pull', image], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, ...NATIVE_PLATFORM },
+    });
     let said = '';
     const timer = setTimeout(() => {
       said = `the registry has not answered for ${PULL_ANSWER_MS / 1000} s`;
@@ -98,7 +111,7 @@ async function importBase(
   try {
     const archive = join(folder, 'root.tar');
     await write(archive, folder);
-    await run(['docker', 'import', '--change', PATH, archive, image]);
+    await run(['env', '-u', 'DOCKER_DEFAULT_PLATFORM', 'docker', 'import', '--change', PATH, archive, image]);
   } finally {
     await removeTree(folder);
   }

@@ -12,6 +12,9 @@ export interface ImageBuild {
   readonly npmUrls?: readonly string[];
 }
 
+/** Makes `docker` use the engine's own platform. Emulated nodes fail in iptables and seccomp. */
+export const NATIVE_PLATFORM = { DOCKER_DEFAULT_PLATFORM: '' };
+
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Runs `docker build` in a folder, and returns whether it succeeded. Its output is printed only if it fails. */
@@ -69,5 +72,8 @@ export function buildCommand(
     ...(needsMachine ? ['--network', 'host'] : []),
     '.',
   ];
-  return { words, env: { ...Object.fromEntries(variables), DOCKER_BUILDKIT: hasBuildKit ? '1' : '0' } };
+  return {
+    words,
+    env: { ...Object.fromEntries(variables), ...NATIVE_PLATFORM, DOCKER_BUILDKIT: hasBuildKit ? '1' : '0' },
+  };
 }

@@ -58,6 +58,11 @@ suite("the host's settings in the image build", () => {
     assert.equal(env.http_proxy, 'http://ada:s3cret@proxy:3128');
   });
 
+  test('the image is built for the platform of the engine', () => {
+    const { env } = buildCommand(build, true, { DOCKER_DEFAULT_PLATFORM: 'linux/s390x' });
+    assert.equal(env.DOCKER_DEFAULT_PLATFORM, '');
+  });
+
   test('the image build uses the host network if a proxy or mirror has a loopback address', () => {
     const isOnMachine = (registry: string, shell = {}) =>
       buildCommand({ ...build, npmUrls: [registry] }, false, shell).words.includes('host');

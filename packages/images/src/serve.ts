@@ -1,24 +1,40 @@
-import { createReadStream } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { type ImageStore, inspectInEngine, saveFromEngine } from '@kubelab/lab/images';
+import { errorMessage } from '@kubelab/component-base';
+import { type ImageStore, type ManifestEntry, normalizeImage, plainArchive } from '@kubelab/lab/images';
+import { HostImages } from './host-images.ts';
 import { openToolbox, TOOLBOX_IMAGE } from './toolbox.ts';
 
-/**
- * The placeholder id reported for the toolbox image. Kubelets treat it as matching any image. The real id is only known after the image is
- * packed, which may take longer than a kubelet waits for a response.
- */
-const UNKNOWN_ID = { id: 'any' };
+/** The copy of an image that nodes get. */
+interface Copy {
+  readonly id: string;
+  /** Where the copy is, for the `Pulled` event. */
+  readonly source: string;
+  readonly architecture?: string | undefined;
+  /** The ID of the host's image over which this copy takes precedence. */
+  readonly overrides?: string | undefined;
+  open(): Promise<Readable>;
+  isFromRegistry?(): Promise<boolean>;
+}
 
 /**
- * Serves images to nodes. `GET /v1/images/inspect?name=` returns `{id}`, and `GET /v1/images/save?name=` returns a `docker save` archive.
- * Both return 404 for an unknown image. IMG-1: only nodes (`system:node:…`) are served.
+ * Kubelets treat the ID `any` as matching any image. The real ID is only known after the image is packed,
+ * which may take longer than a kubelet waits for a response.
+ */
+const TOOLBOX: Copy = { id: 'any', source: "kubelab's built-in toolbox", open: openToolbox };
+
+/**
+ * Serves images to nodes. `GET /v1/images/inspect?name=` returns `{id, source, architecture}`, `origin`
+ * returns `{isFromRegistry}`, and `save` returns a `docker save` archive. All return 404 for an unknown image.
+ * IMG-1: only nodes (`system:node:…`) are served.
  *
- * The host's container engine is asked first, because it has the latest build of an image. The toolbox image is built on demand if the user
- * has no image of that name. With `&scope=loaded`, only images that were loaded into the lab are served.
+ * The host's container engine has the latest build of an image, unless an archive was loaded since. The
+ * toolbox image is built on demand if the user has no image of that name. With `&scope=loaded`, only images
+ * that were loaded into the lab are served.
  */
 export function serveImages(store: ImageStore) {
+  const host = new HostImages();
   return async (identity: string, request: IncomingMessage, response: ServerResponse): Promise<void> => {
     if (!identity.startsWith('system:node:'))
       return void response.writeHead(403).end('only nodes are served\n');
@@ -26,42 +42,65 @@ export function serveImages(store: ImageStore) {
     const name = url.searchParams.get('name') ?? '';
     if (request.method !== 'GET' || name === '')
       return void response.writeHead(400).end('GET with ?name= is expected\n');
-    const isLoadedOnly = url.searchParams.get('scope') === 'loaded';
-    switch (url.pathname) {
-      case '/v1/images/inspect':
-        return inspect(name, isLoadedOnly, response);
-      case '/v1/images/save':
-        return save(name, isLoadedOnly, response);
-      default:
-        response.writeHead(404).end();
+    try {
+      const copy = await (url.searchParams.get('scope') === 'loaded' ? loadedCopy(name) : bestCopy(name));
+      if (copy === undefined) response.writeHead(404).end();
+      else await respond(url.pathname, copy, response);
+    } catch (error) {
+      if (response.headersSent) throw error;
+      response.writeHead(500).end(errorMessage(error));
     }
   };
 
-  async function inspect(name: string, isLoadedOnly: boolean, response: ServerResponse): Promise<void> {
-    const own = name === TOOLBOX_IMAGE ? UNKNOWN_ID : undefined;
-    const found = isLoadedOnly
-      ? await store.find(name)
-      : ((await inspectInEngine(name)) ?? (await store.find(name)) ?? own);
-    if (found === undefined) response.writeHead(404).end();
-    else
-      response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify({ id: found.id }));
+  async function bestCopy(name: string): Promise<Copy | undefined> {
+    const own = (await loadedCopy(name)) ?? (name === TOOLBOX_IMAGE ? TOOLBOX : undefined);
+    try {
+      const image = await host.find(name);
+      if (image === undefined || image.Id === own?.overrides) return own;
+      return {
+        id: image.Id,
+        source: "the host's container engine",
+        architecture: image.Architecture,
+        open: async () => onlyImage(await host.save(name), name),
+        isFromRegistry: () => host.isFromRegistry(name, image),
+      };
+    } catch (error) {
+      if (own === undefined) throw error;
+      return { ...own, source: `${own.source} (${errorMessage(error)})` };
+    }
   }
 
-  async function save(name: string, isLoadedOnly: boolean, response: ServerResponse): Promise<void> {
-    const archive = await (isLoadedOnly ? openStored(name) : open(name));
-    if (archive === undefined) return void response.writeHead(404).end();
-    response.writeHead(200, { 'content-type': 'application/x-tar' });
-    await pipeline(archive, response);
-  }
-
-  async function open(name: string): Promise<Readable | undefined> {
-    const fromEngine = (await inspectInEngine(name)) === undefined ? undefined : await saveFromEngine(name);
-    if (fromEngine !== undefined) return fromEngine;
-    return (await openStored(name)) ?? (name === TOOLBOX_IMAGE ? openToolbox() : undefined);
-  }
-
-  async function openStored(name: string): Promise<Readable | undefined> {
+  async function loadedCopy(name: string): Promise<Copy | undefined> {
     const stored = await store.find(name);
-    return stored === undefined ? undefined : createReadStream(store.path(stored));
+    const open = async () => onlyImage(await store.open(name), name);
+    return stored && { ...stored, source: 'an archive loaded into the lab', open };
   }
+}
+
+async function respond(path: string, copy: Copy, response: ServerResponse): Promise<void> {
+  const send = (body: object) =>
+    void response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+  switch (path) {
+    case '/v1/images/inspect':
+      return send({ id: copy.id, source: copy.source, architecture: copy.architecture });
+    case '/v1/images/origin':
+      return send({ isFromRegistry: (await copy.isFromRegistry?.()) ?? false });
+    case '/v1/images/save':
+      return pipeline(await copy.open(), response.writeHead(200, { 'content-type': 'application/x-tar' }));
+    default:
+      response.writeHead(404).end();
+  }
+}
+
+/** Leaves only the requested name in the archive, because a node may have newer images under the others. */
+function onlyImage(archive: Readable, name: string): Readable {
+  const isWanted = (tag: string) => normalizeImage(tag) === normalizeImage(name);
+  return plainArchive(archive, (original = 'null') => {
+    const entries = (JSON.parse(original) as ManifestEntry[] | null) ?? [];
+    const entry = entries.findLast(({ RepoTags }) => RepoTags?.some(isWanted)) ?? entries[0];
+    if (entry === undefined) throw new Error(`the archive of ${name} has no image for this platform`);
+    // An image that is saved by digest has no tag, and containerd would not import it without one.
+    const tag = entry.RepoTags?.find(isWanted) ?? name.replace(/^.*@(\w+):/, 'kubelab.dev/from-host:$1-');
+    return [{ ...entry, RepoTags: [tag] }];
+  });
 }

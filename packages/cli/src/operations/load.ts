@@ -1,13 +1,14 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
-import { mkdtempDisposable } from 'node:fs/promises';
+import { lstat, mkdtempDisposable, readdir } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
 import { UsageError } from '@kubelab/component-base';
-import { errorMessage, expecting } from '@kubelab/component-base/errors';
+import { errorMessage, expecting, harmless } from '@kubelab/component-base/errors';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import type { OpenLab } from '@kubelab/lab';
 import { flushLab } from '@kubelab/lab/folder';
 import { ImageStore, readArchive, withTag } from '@kubelab/lab/images';
@@ -22,6 +23,10 @@ import type { Reporter } from '../reporter.ts';
  * containerd.
  */
 const CONTAINERD_LOAD = ['ctr', '--namespace', 'k8s.io', 'images', 'import', '-'];
+
+const SCRATCH_PREFIX = 'kubelab-load-';
+const ABANDONED_AFTER_MS = 24 * 3_600_000;
+const INSPECT_TIMEOUT_MS = 15_000;
 
 /** An image archive, or an image in the host's container engine. */
 export type ImageSource = { readonly file: string } | { readonly image: string };
@@ -50,7 +55,8 @@ async function load(
   { name, nodes }: LoadOptions,
   report: Reporter,
 ): Promise<string[]> {
-  await using scratch = await mkdtempDisposable(join(tmpdir(), 'kubelab-load-'));
+  await removeAbandonedScratch().catch(harmless('the next load tries again'));
+  await using scratch = await mkdtempDisposable(join(tmpdir(), SCRATCH_PREFIX));
   const path =
     'file' in source ? source.file : await saveFromHost(source.image, join(scratch.path, 'image.tar'));
   let archive = await readArchive(path, scratch.path, name);
@@ -58,11 +64,50 @@ async function load(
   const asked = 'image' in source && name === undefined ? withTag(source.image) : undefined;
   if (asked !== undefined && archive.images[0]?.tags[0] === `localhost/${asked}`)
     archive = await readArchive(path, scratch.path, asked);
+  const names = archive.images.flatMap(({ tags }) => tags);
+  const overridesHost = asked === undefined && describeLab(lab.plan).hasContainers;
   // Only add the image to the lab's image store if all nodes should get it, because every node can pull from that store.
-  if (nodes === undefined) await new ImageStore(lab.folder.images).add(archive);
+  if (nodes === undefined)
+    await new ImageStore(lab.folder.images).add(
+      archive,
+      overridesHost ? await idsOnHost(names, report) : undefined,
+    );
   await loadIntoNodes(lab, archive.path, nodes, report);
   await flushLab(lab);
-  return archive.images.flatMap(({ tags }) => tags);
+  return names;
+}
+
+/** Removes the temporary copies of images that this user's interrupted loads left behind. */
+async function removeAbandonedScratch(): Promise<void> {
+  for (const name of await readdir(tmpdir())) {
+    if (name.slice(0, -'XXXXXX'.length) !== SCRATCH_PREFIX) continue;
+    const { uid, mtimeMs } = await lstat(join(tmpdir(), name));
+    if (uid === process.getuid?.() && Date.now() - mtimeMs > ABANDONED_AFTER_MS)
+      await removeTree(join(tmpdir(), name));
+  }
+}
+
+/** Returns the IDs of the images that have these names in the host's engine, if there is one. */
+async function idsOnHost(names: readonly string[], report: Reporter): Promise<Map<string, string>> {
+  const ids = new Map<string, string>();
+  for (const name of names) {
+    try {
+      const id = await run(
+        ['docker', 'image', 'inspect', '--format={{.Id}}', '--', name],
+        '',
+        INSPECT_TIMEOUT_MS,
+      );
+      // podman omits the algorithm.
+      ids.set(name, id.trim().replace(/^(sha256:)?/, 'sha256:'));
+    } catch (error) {
+      const why = errorMessage(error);
+      if (/no such (image|object)|not known/i.test(why)) continue;
+      if (!/ENOENT|connect/i.test(why))
+        report.warn(`If the host's container engine also has ${name}, nodes may use that copy (${why})`);
+      break;
+    }
+  }
+  return ids;
 }
 
 async function saveFromHost(image: string, path: string): Promise<string> {
@@ -99,7 +144,13 @@ async function loadIntoNodes(
     running.map(async (node) => {
       const [command = '', ...args] = await loadCommand(lab, node);
       const child = spawn(command, args, { stdio: ['pipe', 'ignore', 'pipe'] });
-      createInterface({ input: child.stderr }).on('line', report.warn);
+      createInterface({ input: child.stderr }).on('line', (line) =>
+        report.warn(
+          /might be filtered out/.test(line)
+            ? `${line}: check that it was built for the node's architecture`
+            : line,
+        ),
+      );
       // The pipe breaks if the child process fails, and the child's error message is more useful.
       const sent = pipeline(createReadStream(archive), child.stdin).catch(
         expecting('EPIPE', 'ECONNRESET', 'ENOTCONN', 'ERR_STREAM_PREMATURE_CLOSE', 'ERR_STREAM_DESTROYED'),

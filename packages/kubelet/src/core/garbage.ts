@@ -11,6 +11,8 @@ export interface ImageGcPolicy {
   readonly minAgeMs: number;
   /** Images that were not used for longer than this are always removed; 0 for no limit. */
   readonly maxAgeMs: number;
+  /** If true, an image that has lost its last name to a newer one is removed when unused for `minAgeMs`. */
+  readonly removesUnnamed?: boolean;
 }
 
 export interface ImageUse extends ImageInfo {
@@ -29,14 +31,16 @@ export interface ImagesToRemove {
 export function imagesToRemove(
   images: readonly ImageUse[],
   disk: Measurement,
-  { highShare, lowShare, minAgeMs, maxAgeMs }: ImageGcPolicy,
+  { highShare, lowShare, minAgeMs, maxAgeMs, removesUnnamed }: ImageGcPolicy,
   nowMs: number,
 ): ImagesToRemove {
   const unused = images
     .filter(({ isUsed, isPinned }) => !isUsed && isPinned !== true)
     .toSorted((a, b) => a.lastUsedMs - b.lastUsedMs || a.firstSeenMs - b.firstSeenMs);
   const restedMs = ({ lastUsedMs, firstSeenMs }: ImageUse) => nowMs - Math.max(lastUsedMs, firstSeenMs);
-  const tooOld = maxAgeMs === 0 ? [] : unused.filter((image) => restedMs(image) > maxAgeMs);
+  const restMsMax = ({ names, digests }: ImageUse) =>
+    removesUnnamed && names.length + digests.length === 0 ? minAgeMs : maxAgeMs || Infinity;
+  const tooOld = unused.filter((image) => restedMs(image) > restMsMax(image));
   const usedBytes = disk.capacity - disk.available;
   if (highShare >= 1 || usedBytes < highShare * disk.capacity) return { remove: tooOld, isShort: false };
   const remove = new Set(tooOld);

@@ -155,7 +155,11 @@ describe('garbage collection', () => {
     ...more,
   });
   const policy = { highShare: 0.85, lowShare: 0.8, minAgeMs: 1_000, maxAgeMs: 0 };
-  const ids = (images: readonly ImageUse[], available: number, over: Partial<typeof policy> = {}) =>
+  const ids = (
+    images: readonly ImageUse[],
+    available: number,
+    over: Partial<typeof policy> & { removesUnnamed?: true } = {},
+  ) =>
     imagesToRemove(images, { available, capacity: 100 }, { ...policy, ...over }, 10_000).remove.map(
       ({ id }) => id,
     );
@@ -173,6 +177,18 @@ describe('garbage collection', () => {
     assert.deepEqual(ids(images, 5), ['a', 'b']);
     assert.deepEqual(ids(images, 5, { highShare: 1 }), []);
     assert.deepEqual(ids(images, 90, { maxAgeMs: 9_850 }), ['a']);
+  });
+
+  test('in a lab, image GC removes unused images that have neither a name nor a digest', () => {
+    const images = [
+      image('named', 0, { names: ['web:1'] }),
+      image('replaced', 0, { names: [] }),
+      image('running', 0, { names: [], isUsed: true }),
+      image('recent', 9_500, { names: [] }),
+      image('pulled', 0, { names: [], digests: ['web@sha256:ab'] }),
+    ];
+    assert.deepEqual(ids(images, 90, { highShare: 1, removesUnnamed: true }), ['replaced']);
+    assert.deepEqual(ids(images, 90), []);
   });
 
   test("container GC removes dead containers above the limit, and removes a container's latest instance last", () => {

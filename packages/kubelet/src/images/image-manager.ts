@@ -1,4 +1,3 @@
-import { aggregateMessages } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { Semaphore } from '@kubelab/component-base/semaphore';
@@ -10,8 +9,7 @@ import type { ContainerSpec, PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { ImageInfo } from '../runtime/types.ts';
 import type { ObjectStore } from '../volumes/object-store.ts';
-import { ANY_ID, type ImageScope, type ImageSource } from './image-sources.ts';
-import type { PullRecords } from './pull-records.ts';
+import { ImageFetcher, type ImageFetcherOptions, type Offer, type WantedImage } from './image-fetcher.ts';
 
 /** An image error whose `reason` is reported as the container's waiting reason. */
 export class ImageError extends Error {
@@ -25,11 +23,8 @@ export class ImageError extends Error {
   }
 }
 
-export interface ImageManagerOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log' | 'event'> {
-  readonly sources: readonly ImageSource[];
+export interface ImageManagerOptions extends ImageFetcherOptions, Pick<KubeletContext, 'event'> {
   readonly objects: ObjectStore;
-  /** Undefined if every pod may use every image that is on the node. */
-  readonly records?: PullRecords | undefined;
   readonly flags: Pick<KubeletFlags, 'serialize-image-pulls'>;
 }
 
@@ -46,9 +41,6 @@ const CREDENTIAL_KEYS = new Map([
   ['kubernetes.io/dockercfg', '.dockercfg'],
 ]);
 
-/** Matches the rate limit errors of registries. */
-const RATE_LIMIT = /toomanyrequests|too many requests|rate limit/i;
-
 /**
  * Provides images for containers according to their pull policy: from the container engine, from the image sources (tried in order),
  * or from a registry.
@@ -60,15 +52,12 @@ export class ImageManager {
   readonly #backoff = new Backoff();
   readonly #lastFailures = new Map<string, { readonly atMs: number; readonly message: string }>();
   readonly #fetching = new Map<string, Promise<unknown>>();
-  /**
-   * For each loaded image name, the image's id in its source and in the container engine. The ids differ if the source and the engine use
-   * different image stores.
-   */
-  readonly #loadedFrom = new Map<string, { readonly sourceId: string; readonly id: string }>();
+  readonly #fetcher: ImageFetcher;
   readonly #slots: Semaphore;
 
   constructor(options: ImageManagerOptions) {
     this.#options = options;
+    this.#fetcher = new ImageFetcher(options);
     this.#slots = new Semaphore(options.flags['serialize-image-pulls'] ? 1 : PARALLEL_PULLS);
   }
 
@@ -89,17 +78,15 @@ export class ImageManager {
     // The Secrets are read even if the image is present, to warn about missing ones.
     const secrets = this.#secrets(pod, image);
     secrets.catch(harmless('only a pull needs the Secrets, and it reports the error'));
-    const request = { pod, image, event, secrets, key: `${pod.metadata.uid}/${image}` };
+    const request = { pod, image, policy, event, secrets, key: `${pod.metadata.uid}/${image}` };
     // Pods that start together share one request to the runtime.
     const known = await this.#once(`status ${image}`, () => runtime.imageStatus(image));
+    const alreadyPresent = `Container image "${image}" already present on machine and can be accessed by the pod`;
     // An image that the pod may not use is treated as missing, so the pod has to pull it with its own credentials.
-    const isUsable =
-      known !== undefined &&
-      (policy === 'Always' ? await this.#isCurrent(image, known) : await this.#mayUse(request, known));
+    const isUsable = known !== undefined && policy !== 'Always' && (await this.#mayUse(request, known));
     const present = isUsable ? known : policy === 'Never' ? await this.#takeLoaded(request) : undefined;
     if (present !== undefined) {
-      const message = `Container image "${image}" already present on machine and can be accessed by the pod`;
-      event('Normal', 'Pulled', message);
+      event('Normal', 'Pulled', alreadyPresent);
       return present;
     }
     if (policy === 'Never') {
@@ -107,8 +94,19 @@ export class ImageManager {
       event('Warning', 'ErrImageNeverPull', message);
       throw new ImageError('ErrImageNeverPull', message);
     }
+    const offer = policy === 'Always' && known ? await this.#offer(request) : undefined;
+    const isCurrent =
+      known && offer?.isRegistryFirst === false && this.#fetcher.isCurrent(image, known, offer);
+    if (isCurrent && (await this.#mayUse(request, known))) {
+      event('Normal', 'Pulled', `${alreadyPresent}. Source: ${offer.source}.`);
+      return known;
+    }
     this.#checkBackoff(request);
-    return this.#fetch(request);
+    return this.#fetch(request, offer);
+  }
+
+  #offer(request: ImageRequest): Promise<Offer | undefined> {
+    return this.#once(`offer ${request.image} ${request.policy}`, () => this.#fetcher.offer(request));
   }
 
   async #mayUse(request: ImageRequest, { id }: ImageInfo): Promise<boolean> {
@@ -121,28 +119,9 @@ export class ImageManager {
   async #takeLoaded(request: ImageRequest): Promise<ImageInfo | undefined> {
     const { image } = request;
     // This is not a pull, so it does not count towards the limit on parallel pulls.
-    await this.#once(`loaded ${image}`, () => this.#load(image, 'loaded'));
+    await this.#once(`loaded ${image}`, () => this.#fetcher.load(image, 'loaded'));
     const info = await this.#options.runtime.imageStatus(image);
     return info !== undefined && (await this.#mayUse(request, info)) ? info : undefined;
-  }
-
-  /**
-   * Reports whether the container engine's copy of the image is up to date, by comparing it with the first image source that has the image.
-   * Used for `imagePullPolicy: Always`.
-   */
-  async #isCurrent(image: string, present: ImageInfo): Promise<boolean> {
-    for (const source of this.#options.sources) {
-      try {
-        const id = await source.lookUp(image);
-        if (id === undefined) continue;
-        const loaded = this.#loadedFrom.get(image);
-        const isSame = loaded?.sourceId === id && loaded.id === present.id;
-        return id === ANY_ID || id === present.id || isSame;
-      } catch (err) {
-        this.#options.log.warn('image source failed', { source: source.name, image, err });
-      }
-    }
-    return false;
   }
 
   #checkBackoff({ image, key, event }: ImageRequest): void {
@@ -157,7 +136,7 @@ export class ImageManager {
     }
   }
 
-  async #fetch(request: ImageRequest): Promise<ImageInfo> {
+  async #fetch(request: ImageRequest, knownOffer: Offer | undefined): Promise<ImageInfo> {
     const { pod, image, key, event } = request;
     const secrets = (pod.spec.imagePullSecrets ?? []).map(({ name }) => `${pod.metadata.namespace}/${name}`);
     const { clock, runtime } = this.#options;
@@ -165,10 +144,11 @@ export class ImageManager {
     const queuedMs = clock.monotonic();
     let startMs = queuedMs;
     try {
-      await this.#once(`pull ${image} ${secrets.join()}`, () =>
+      const offer = knownOffer ?? (await this.#offer(request));
+      const source = await this.#once(`pull ${image} ${offer?.isRegistryFirst} ${secrets.join()}`, () =>
         this.#slots.run(() => {
           startMs = clock.monotonic();
-          return this.#fetchFromAnywhere(request);
+          return this.#fetcher.fetch(request, offer, (info) => this.#mayUse(request, info));
         }),
       );
       const info = await runtime.imageStatus(image);
@@ -178,7 +158,11 @@ export class ImageManager {
       const [took, total] = [startMs, queuedMs].map((ms) => pullDuration(clock.monotonic() - ms));
       const size = `Image size: ${info.sizeBytes} bytes.`;
       const message = `Successfully pulled image "${image}" in ${took} (${total} including waiting). ${size}`;
-      event('Normal', 'Pulled', message);
+      event(
+        'Normal',
+        'Pulled',
+        runtime.isHollow && offer === undefined ? message : `${message} Source: ${source}.`,
+      );
       return info;
     } catch (error) {
       const now = clock.now();
@@ -195,69 +179,6 @@ export class ImageManager {
     const running = this.#fetching.get(key) ?? work().finally(() => this.#fetching.delete(key));
     this.#fetching.set(key, running);
     return running as Promise<T>;
-  }
-
-  async #fetchFromAnywhere(request: ImageRequest): Promise<void> {
-    const { image } = request;
-    const failures = await this.#load(image, 'all');
-    if (failures === undefined) return;
-    try {
-      await this.#pull(request);
-    } catch (error) {
-      const isLimited = RATE_LIMIT.test(errorMessage(error)) && this.#options.sources.length > 0;
-      const wayOut =
-        `nodes pull without the host's credentials: run "docker pull ${image}" on the host, ` +
-        'or "kubelab load" with an archive, and all nodes will get the image from there';
-      throw new Error([...failures, errorMessage(error), ...(isLimited ? [wayOut] : [])].join('; '), {
-        cause: error,
-      });
-    }
-  }
-
-  /** Loads the image from the first source that has it. Returns undefined on success, or the error messages on failure. */
-  async #load(image: string, scope: ImageScope): Promise<string[] | undefined> {
-    const { runtime, sources, log } = this.#options;
-    const failures: string[] = [];
-    for (const source of sources) {
-      try {
-        const sourceId = await source.lookUp(image, scope);
-        if (sourceId === undefined) continue;
-        await this.#record(image, undefined, async () =>
-          runtime.loadImage(await source.archive(image, scope), image),
-        );
-        const info = await runtime.imageStatus(image);
-        if (info === undefined) throw new Error('the loaded archive does not contain the image');
-        this.#loadedFrom.set(image, { sourceId, id: info.id });
-        log.info('image loaded', { image, source: source.name });
-        return undefined;
-      } catch (err) {
-        failures.push(`${source.name}: ${errorMessage(err)}`);
-        log.warn('image source failed', { source: source.name, image, err });
-      }
-    }
-    return failures;
-  }
-
-  /** Pulls the image, trying each matching image pull secret until one works. If none matches, pulls anonymously. */
-  async #pull(request: ImageRequest): Promise<void> {
-    const { runtime } = this.#options;
-    const [first, ...others] = await request.secrets;
-    const problems: string[] = [];
-    for (const secret of [first, ...others]) {
-      try {
-        await this.#record(request.image, secret, () =>
-          runtime.pullImage(request.image, secret?.credentials),
-        );
-        return;
-      } catch (error) {
-        problems.push(errorMessage(error));
-      }
-    }
-    throw new Error(aggregateMessages(problems));
-  }
-
-  #record(image: string, secret: PullSecret | undefined, fetch: () => Promise<void>): Promise<void> {
-    return this.#options.records?.record(image, secret, fetch) ?? fetch();
   }
 
   /** Returns the pod's credentials for the image. */
@@ -294,10 +215,8 @@ function pullDuration(exactMs: number): string {
 }
 
 /** One container's request for an image. */
-interface ImageRequest {
+interface ImageRequest extends WantedImage {
   readonly pod: PodObject;
-  readonly image: string;
-  readonly secrets: Promise<PullSecret[]>;
   /** The key under which the image pull back-off is tracked. */
   readonly key: string;
   /** Records an event about the container. */

@@ -12,11 +12,22 @@ import type { KubeletFlags } from '../flags.ts';
  */
 export type ImageScope = 'all' | 'loaded';
 
+/** A source's copy of an image. */
+export interface ImageCopy {
+  /** The image's id, or `any` if the source does not know it. */
+  readonly id: string;
+  /** Where the copy is, if the source has several places. */
+  readonly source?: string;
+  readonly architecture?: string;
+}
+
 /** Provides images as `docker save` archives. */
 export interface ImageSource {
   readonly name: string;
-  /** Returns the image's id, `any` if the source has the image but does not know its id, or undefined if it does not have the image. */
-  lookUp(image: string, scope?: ImageScope): Promise<string | undefined>;
+  /** Returns the copy or just its id, or undefined if the source does not have the image. */
+  lookUp(image: string, scope?: ImageScope): Promise<ImageCopy | string | undefined>;
+  /** Reports whether the copy came from the image's registry, which may have a newer one by now. */
+  isFromRegistry?(image: string): Promise<boolean>;
   archive(image: string, scope?: ImageScope): Promise<Readable>;
 }
 
@@ -68,9 +79,7 @@ const BODY_BYTES_MAX = 64 * 1024;
 
 /**
  * Returns an image source that uses the lab's image server. The server gets its images from the host's container engine.
- *
- * `GET /v1/images/inspect?name=` returns `{id}` or 404, and `GET /v1/images/save?name=` returns the archive. Adding `&scope=loaded` limits
- * a request to the images that were loaded into the lab.
+ * `serve.ts` in the images package describes the requests.
  */
 export async function serverSource(options: ImageServerOptions): Promise<ImageSource> {
   const https = await import('node:https');
@@ -78,17 +87,9 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
   const agent = new https.Agent({ ca, cert, key, keepAlive: true, maxSockets: 4, lookup: lookupOnce });
   return {
     name: endpoint,
-    async lookUp(image, scope) {
-      const { code, body } = await get('inspect', image, scope);
-      if (code === 404) {
-        body.resume();
-        return undefined;
-      }
-      const text = await textOf(body);
-      if (code !== 200) throw new Error(`image server responded with ${code}: ${text}`);
-      const { id } = JSON.parse(text) as { id: string };
-      return id;
-    },
+    lookUp: (image, scope) => ask<ImageCopy>('inspect', image, scope),
+    isFromRegistry: async (image) =>
+      (await ask<{ isFromRegistry: boolean }>('origin', image))?.isFromRegistry === true,
     async archive(image, scope) {
       const { code, body } = await get('save', image, scope);
       if (code !== 200) throw new Error(`image server responded with ${code}: ${await textOf(body)}`);
@@ -96,15 +97,27 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
     },
   };
 
+  async function ask<T>(
+    what: 'inspect' | 'origin',
+    image: string,
+    scope?: ImageScope,
+  ): Promise<T | undefined> {
+    const { code, body } = await get(what, image, scope);
+    const text = await textOf(body);
+    if (code === 404) return undefined;
+    if (code !== 200) throw new Error(`image server responded with ${code}: ${text}`);
+    return JSON.parse(text) as T;
+  }
+
   function get(
-    what: 'inspect' | 'save',
+    what: 'inspect' | 'origin' | 'save',
     image: string,
     scope: ImageScope | undefined,
   ): Promise<{ code: number; body: Readable }> {
     // The tag is required, because the name alone means all tags of the repository.
     const url = new URL(`/v1/images/${what}?name=${encodeURIComponent(withTag(image))}`, endpoint);
     if (scope === 'loaded') url.searchParams.set('scope', scope);
-    const timeout = what === 'save' ? ARCHIVE_TIMEOUT_MS : LOOK_UP_TIMEOUT_MS;
+    const timeout = what === 'inspect' ? LOOK_UP_TIMEOUT_MS : ARCHIVE_TIMEOUT_MS;
     return new Promise((resolve, reject) => {
       const request = https.get(url, { agent, timeout }, (response) =>
         resolve({ code: response.statusCode ?? 0, body: response }),

@@ -93,6 +93,37 @@ test('pull policy Always fetches an image only if it has changed at the source',
   assert.equal((await ensure('a', 'Always')).id, 'two');
 });
 
+const pulledOnHost = { ...source('the host', { a: 'old' }), isFromRegistry: async () => true };
+
+test('pull policy Always prefers the registry that a copy came from, and never goes back to an older copy', async () => {
+  const { runtime, ensure, messages } = setUp([pulledOnHost]);
+  assert.equal((await ensure('a', 'Always')).id, 'old');
+  assert.match(messages.at(-1) ?? '', /Source: the host, because the pull .* failed: no registry\.$/);
+  runtime.pullImage = async () => void runtime.held.set('a', 'new');
+  assert.equal((await ensure('a', 'Always')).id, 'new');
+  assert.match(messages.at(-1) ?? '', /Source: the registry docker\.io\.$/);
+  runtime.pullImage = () => Promise.reject(new Error('down'));
+  assert.equal((await ensure('a', 'Always')).id, 'new');
+});
+
+test('an image with a fallback waits only once in five minutes for a registry that times out', async (t) => {
+  const { clock, runtime, ensure } = setUp([pulledOnHost]);
+  const pull = t.mock.method(runtime, 'pullImage', () => Promise.reject(new Error('dial tcp: i/o timeout')));
+  for (const count of [1, 1, 2]) {
+    await ensure('a', 'Always');
+    assert.equal(pull.mock.callCount(), count);
+    await clock.advance(150_000);
+  }
+});
+
+test('IfNotPresent tries the registry first only if the copy is for another architecture', async () => {
+  const native = setUp([pulledOnHost]);
+  const foreign = setUp([{ ...pulledOnHost, lookUp: async () => ({ id: 'old', architecture: 's390x' }) }]);
+  for (const { ensure } of [native, foreign]) await ensure('a', 'IfNotPresent');
+  assert.deepEqual([native.runtime.done, foreign.runtime.done], [['load a'], ['pull a', 'load a']]);
+  assert.match(foreign.messages.at(-1) ?? '', /built for s390x/);
+});
+
 test('an image is loaded only once, even if the runtime gives it a different id', async () => {
   const { runtime, ensure } = setUp([source('server', { a: 'index-digest' })]);
   const load = runtime.loadImage.bind(runtime);
@@ -224,7 +255,7 @@ test('the image server is contacted over mutual TLS', async (context) => {
   });
   const endpoint = `https://localhost:${(server.address() as AddressInfo).port}`;
   const from = await serverSource({ endpoint, ca: ca.cert, ...node });
-  assert.equal(await from.lookUp('a:1'), 'sha256:7');
+  assert.deepEqual(await from.lookUp('a:1'), { id: 'sha256:7' });
   assert.equal(await from.lookUp('b:1'), undefined);
   assert.equal((await (await from.archive('a:1')).toArray()).join(''), 'archive');
   await assert.rejects(from.archive('b:1'), /responded with 404/);

@@ -115,6 +115,14 @@ test("IMAGE-2 a pod cannot use another pod's pull, neither while it runs nor aft
   assert.equal(await start()(PRIVATE), 'ErrImagePull');
 });
 
+test('a pull from a public repository gives no access to the same image in a private one', async (t) => {
+  const { runtime, start } = await setUp(t);
+  runtime.listImages = async () => [{ id: 'same', names: [...runtime.held], digests: [], sizeBytes: 1 }];
+  const ensure = start();
+  assert.deepEqual([await ensure(PRIVATE, 'login'), await ensure(PUBLIC)], ['ok', 'ok']);
+  assert.equal(await start()(PRIVATE), 'ErrImagePull');
+});
+
 test('if the records are damaged, images must be pulled again', async (t) => {
   const { root, start } = await setUp(t);
   await start()(PRIVATE, 'login');

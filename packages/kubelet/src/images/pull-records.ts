@@ -13,7 +13,7 @@ import { PAUSE_IMAGE } from '../runtime/pause-archive.ts';
 type Options = Pick<KubeletContext, 'runtime' | 'flags' | 'log'>;
 
 interface Stored {
-  /** For each image ID, the keys that give access to the image. */
+  /** For each image ID, the keys that give access to it. A key may start with the repository it is limited to. */
   readonly images: Readonly<Record<string, readonly string[]>>;
   readonly pulling: readonly string[];
 }
@@ -57,12 +57,16 @@ export class PullRecords {
   /** Reports whether a pod may use an image that is on the node. The pod's secrets are fetched only if they matter. */
   async allows(image: string, id: string, secrets: () => Promise<readonly PullSecret[]>): Promise<boolean> {
     await this.#load();
-    if (this.#isExempt(image, id) || this.#keys.get(id)?.includes(EVERYONE) === true) return true;
-    const match = (await secrets()).find((secret) =>
-      keysOf(secret).some((key) => this.#keys.get(id)?.includes(key)),
-    );
+    const isGranted = (key: string) =>
+      [key, limitTo(image, key)].some((each) => this.#keys.get(id)?.includes(each));
+    if (this.#isExempt(image, id) || isGranted(EVERYONE)) return true;
+    const match = (await secrets()).find((secret) => keysOf(secret).some(isGranted));
     // Record both keys, so that access continues when a copy of the Secret gets a new password.
-    if (match !== undefined) await this.#grant(id, keysOf(match));
+    if (match !== undefined)
+      await this.#grant(
+        id,
+        keysOf(match).map((key) => limitTo(image, key)),
+      );
     return match !== undefined;
   }
 
@@ -77,7 +81,13 @@ export class PullRecords {
     return this.#policy === 'NeverVerifyAllowlistedImages' && listed.some(isListed);
   }
 
-  /** Runs `fetch`, which puts an image on the node, and records the result. Without a secret, every pod may then use the image. */
+  /** Records that an image came from an archive, so that every pod may use it under any name. */
+  async recordLoaded(id: string): Promise<void> {
+    await this.#load();
+    await this.#grant(id, [EVERYONE]);
+  }
+
+  /** Runs `fetch`, which pulls an image, and records the result. Without a secret, every pod may then use the image. */
   async record(image: string, secret: PullSecret | undefined, fetch: () => Promise<void>): Promise<void> {
     await this.#load();
     if (secret !== undefined) this.#pulling.push(image);
@@ -85,7 +95,8 @@ export class PullRecords {
       if (secret !== undefined) await this.#save(); // IMAGE-2
       await fetch();
       const info = await this.#options.runtime.imageStatus(image);
-      if (info !== undefined) await this.#grant(info.id, secret === undefined ? [EVERYONE] : keysOf(secret));
+      const keys = (secret === undefined ? [EVERYONE] : keysOf(secret)).map((key) => limitTo(image, key));
+      if (info !== undefined) await this.#grant(info.id, keys);
     } finally {
       if (secret !== undefined) {
         this.#pulling.splice(this.#pulling.indexOf(image), 1);
@@ -125,6 +136,11 @@ export class PullRecords {
     const stored: Stored = { images: Object.fromEntries(this.#keys), pulling: this.#pulling };
     await replaceFile(this.#file, JSON.stringify(stored));
   }
+}
+
+/** A pull only proves access to one repository, even if others have the same image. */
+function limitTo(image: string, key: string): string {
+  return `${repositoryOf(image)} ${key}`;
 }
 
 /** A pod has access through the same Secret, even with a new password, or through the same credentials in any Secret. */

@@ -38,6 +38,8 @@ export class GarbageCollector {
       lowShare: low / 100,
       minAgeMs: flags['minimum-image-ttl-duration'],
       maxAgeMs: flags['image-maximum-gc-age'],
+      // A lab's nodes have no disk threshold, so each load of a tag would leave an image behind forever.
+      removesUnnamed: flags['images-endpoint'] !== undefined,
     };
   }
 

@@ -1,7 +1,8 @@
 /** Image references, archives and the image store of a lab. */
 export { readArchive } from '../images/archive.ts';
 export { checkTar, freeBytes, TarRefusal, type TarRules } from '../images/check-tar.ts';
-export { inspectInEngine, saveFromEngine } from '../drivers/docker/engine-api.ts';
+export { getFromEngine } from '../drivers/docker/engine-api.ts';
 export { imageConfig } from '../images/empty-image.ts';
-export { normalizeImage, withTag } from '../images/reference.ts';
+export { entriesOf, type ManifestEntry, plainArchive } from '../images/plain-archive.ts';
+export { isOtherImage, normalizeImage, withTag } from '../images/reference.ts';
 export { ImageStore } from '../images/store.ts';

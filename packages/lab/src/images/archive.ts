@@ -1,13 +1,14 @@
 import { spawn } from 'node:child_process';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
 import { errorMessage } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { decodeText } from '@kubelab/component-base/text';
-import { extract, pack } from 'tar-stream';
 import { checkTar, freeBytes, leadsOut, TarRefusal } from './check-tar.ts';
+import { entriesOf, type ManifestEntry, plainArchive } from './plain-archive.ts';
 
 /** An image in an archive. */
 export interface ArchivedImage {
@@ -21,13 +22,6 @@ export interface ArchivedImage {
 export interface EngineArchive {
   readonly path: string;
   readonly images: readonly ArchivedImage[];
-}
-
-/** An entry of `manifest.json`, which `docker load` reads. */
-interface ManifestEntry {
-  readonly Config: string;
-  readonly RepoTags: readonly string[] | null;
-  readonly Layers: readonly string[];
 }
 
 /** An OCI descriptor, as listed in `index.json` and in image indexes. */
@@ -76,10 +70,13 @@ export async function readArchive(path: string, scratch: string, name?: string):
   }));
   if (images.every(({ tags }) => tags.length === 0))
     throw new Error(`${path} has no image names: save the image by name, not by ID, or name it with --as`);
-  const isPlain = manifest !== undefined && name === undefined && manifest[0] !== 0xef;
+  const isPlain = !found.has('index.json') && name === undefined && manifest?.[0] !== 0xef;
   if (isPlain) return { path: unpacked, images };
   const rewritten = `${scratch}/engine.tar`;
-  await rewrite(unpacked, rewritten, named);
+  await pipeline(
+    plainArchive(createReadStream(unpacked), () => named),
+    createWriteStream(rewritten),
+  );
   return { path: rewritten, images };
 }
 
@@ -240,37 +237,14 @@ async function readEntries(
   isWanted: (name: string) => boolean,
 ): Promise<Map<string, Buffer>> {
   const found = new Map<string, Buffer>();
-  const archive = extract();
-  archive.on('entry', (header, stream, next) => {
-    const name = header.name.replace(/^(\.\/)+/, '');
-    stream.on('end', next);
-    stream.on('error', harmless('the pipeline reports it'));
-    if (!isWanted(name)) return void stream.resume();
-    if ((header.size ?? 0) > MANIFEST_BYTES_MAX) return next(new Error(`its ${name} is larger than 4 MiB`));
-    const parts: Buffer[] = [];
-    stream.on('data', (part) => parts.push(part as Buffer));
-    stream.on('end', () => found.set(name, Buffer.concat(parts)));
-  });
   try {
-    await pipeline(createReadStream(tar), archive);
+    for await (const { name, header, content } of entriesOf(createReadStream(tar))) {
+      if (!isWanted(name)) continue;
+      if ((header.size ?? 0) > MANIFEST_BYTES_MAX) throw new Error(`its ${name} is larger than 4 MiB`);
+      found.set(name, await buffer(content));
+    }
   } catch (error) {
     throw tarProblem(path, error);
   }
   return found;
-}
-
-/** Copies the tar archive, replacing its `manifest.json` with one that contains `entries`. */
-async function rewrite(from: string, to: string, entries: readonly ManifestEntry[]): Promise<void> {
-  const source = extract();
-  const target = pack();
-  source.on('entry', (header, stream, next) => {
-    const name = header.name.replace(/^(\.\/)+/, '');
-    if (name === 'manifest.json' || name === '') stream.on('end', next).resume();
-    else stream.pipe(target.entry({ ...header, name }, next));
-  });
-  source.on('finish', () => {
-    target.entry({ name: 'manifest.json' }, JSON.stringify(entries));
-    target.finalize();
-  });
-  await Promise.all([pipeline(createReadStream(from), source), pipeline(target, createWriteStream(to))]);
 }

@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
-import { createWriteStream } from 'node:fs';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { createReadStream, createWriteStream } from 'node:fs';
+import { mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { after, before, suite, test } from 'node:test';
 import { pack } from 'tar-stream';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { readArchive } from './archive.ts';
+import { entriesOf, plainArchive } from './plain-archive.ts';
 import { isOtherImage, normalizeImage } from './reference.ts';
 import { ImageStore } from './store.ts';
 
@@ -93,6 +95,70 @@ suite('images', () => {
     const names = ['a', 'b', 'c', 'd'];
     await Promise.all(names.map((name) => store.add({ path, images: [{ id: name, tags: [name] }] })));
     assert.deepEqual(await Promise.all(names.map(async (name) => (await store.find(name))?.id)), names);
+  });
+
+  async function newStore() {
+    const home = await mkdtemp(join(folder, 'store-'));
+    const store = new ImageStore(home);
+    const add = async (id: string, ...tags: string[]) => {
+      await writeFile(`${home}.tar`, `${id} as ${tags.join()}`);
+      await store.add({ path: `${home}.tar`, images: [{ id, tags }] });
+    };
+    return { home, store, add };
+  }
+
+  test('100 loads of a tag leave only the archives in use, and do not disturb a download', async () => {
+    const { home, store, add } = await newStore();
+    await add('shared', 'web', 'db');
+    await add('first', 'web');
+    const download = await store.open('web');
+    for (const name of ['0123456789abcdef.tar.new', 'mine.tar']) await writeFile(join(home, name), '');
+    for (let build = 1; build <= 100; build++) await add(`build ${build}`, 'web');
+    const needed = [(await store.find('web'))?.file, (await store.find('db'))?.file];
+    assert.deepEqual(new Set(await readdir(home)), new Set([...needed, 'index.json', 'mine.tar']));
+    assert.equal(await text(download), 'first as web');
+    assert.equal(await text(await store.open('web')), 'build 100 as web');
+  });
+
+  test('loading an image under a second name keeps the archive of the first', async () => {
+    const { store, add } = await newStore();
+    for (const tag of ['web:1', 'web:2']) await add('same', tag);
+    assert.equal(await text(await store.open('web:1')), 'same as web:1');
+  });
+
+  test('a load changes nothing if the index is damaged or unreadable', async () => {
+    const { home, add } = await newStore();
+    await add('first', 'web');
+    const [files, index] = [await readdir(home), join(home, 'index.json')];
+    await writeFile(index, '{');
+    await assert.rejects(add('second', 'db'), /index\.json is damaged/);
+    await rm(index);
+    await symlink(index, index);
+    await assert.rejects(add('second', 'db'), /ELOOP/);
+    assert.deepEqual(await readdir(home), files);
+  });
+
+  test('drops the OCI index, which containerd would prefer to the manifest', async () => {
+    await writeTar(join(folder, 'both.tar'), { ...layout('web:1'), ...saved(['web:1']) });
+    const { path } = await read(join(folder, 'both.tar'));
+    const names = await Array.fromAsync(entriesOf(createReadStream(path)), ({ name }) => name);
+    assert.deepEqual(
+      names.filter((name) => !name.startsWith('blobs/')),
+      ['layer.tar', 'manifest.json'],
+    );
+  });
+
+  test('a copy fails if its source is truncated, and closes the source if its reader leaves', async () => {
+    const path = join(folder, 'large.tar');
+    const large = 'x'.repeat(1 << 20);
+    await writeTar(path, { 'index.json': large, 'layer.tar': large });
+    for (const end of [100, 500_000, 1_500_000])
+      await assert.rejects(text(plainArchive(createReadStream(path, { end }), () => [])));
+    const source = createReadStream(path);
+    const copy = plainArchive(source, () => []);
+    copy.once('data', () => copy.destroy());
+    await new Promise<void>((resolve) => source.once('close', resolve));
+    assert.equal(source.readableEnded, false);
   });
 
   const others: readonly (readonly [string, Entries, ((tar: Buffer) => Buffer)?])[] = [

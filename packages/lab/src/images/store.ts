@@ -1,7 +1,10 @@
 import { hash } from 'node:crypto';
-import { copyFile, readFile, rename } from 'node:fs/promises';
+import { createReadStream, createWriteStream } from 'node:fs';
+import { open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ifMissing } from '@kubelab/component-base/errors';
+import type { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { errorMessage, ifMissing } from '@kubelab/component-base/errors';
 import { replaceFile } from '../files.ts';
 import { takeTurn } from '../saves/lock.ts';
 import type { EngineArchive } from './archive.ts';
@@ -10,9 +13,14 @@ import { normalizeImage } from './reference.ts';
 export interface StoredImage {
   readonly id: string;
   readonly file: string;
+  /** The ID of the image that had this name in the host's engine when the archive was loaded. */
+  readonly overrides?: string | undefined;
 }
 
 type Index = Readonly<Record<string, StoredImage>>;
+
+/** Matches archives, and what an interrupted load leaves behind. The folder also holds other files. */
+const OWN_FILE = /^[0-9a-f]{16}\.tar(\.new)?$|^index\.json\..*new$/;
 
 /** Stores image archives by normalized name: an `index.json` and one tar for each archive. */
 export class ImageStore {
@@ -31,20 +39,50 @@ export class ImageStore {
     return join(this.#folder, image.file);
   }
 
-  /** Adds an archive under every image name that it contains, and returns the names. */
-  async add({ path: archive, images }: EngineArchive): Promise<string[]> {
-    const names = images.flatMap(({ tags }) => tags);
+  /** Opens the image's archive. It stays readable even if a load replaces the image in the meantime. */
+  async open(name: string): Promise<Readable> {
+    for (let missing: string | undefined; ; ) {
+      const image = await this.find(name);
+      if (image === undefined || image.file === missing)
+        throw new Error(`the archive of ${name} is missing from ${this.#folder}: load the image again`);
+      const file = await open(this.path(image)).catch(ifMissing);
+      if (file !== undefined) return file.createReadStream();
+      missing = image.file;
+    }
+  }
+
+  /**
+   * Adds an archive under every image name that it contains, and returns the names. Deletes the archives that
+   * no name refers to any more. `hostIds` has the IDs of the host's images that the archive overrides, by name.
+   */
+  async add({ path, images }: EngineArchive, hostIds?: ReadonlyMap<string, string>): Promise<string[]> {
     // Lock the store, because tools such as Tilt load several images concurrently.
     await using _turn = await takeTurn(this.#folder);
-    const file = `${hash('sha256', images.map(({ id }) => id).join()).slice(0, 16)}.tar`;
-    await copyFile(archive, join(this.#folder, `${file}.new`));
-    await rename(join(this.#folder, `${file}.new`), join(this.#folder, file));
+    const before = await this.#read();
+    await this.#prune(before);
+    const file = `${hash('sha256', JSON.stringify(images)).slice(0, 16)}.tar`;
+    const draft = join(this.#folder, `${file}.new`);
+    try {
+      await pipeline(createReadStream(path), createWriteStream(draft, { flush: true }));
+      await rename(draft, join(this.#folder, file));
+    } catch (cause) {
+      await rm(draft, { force: true });
+      const problem = `cannot copy the image to ${this.#folder} (${errorMessage(cause)})`;
+      throw new Error(`${problem}: fix the cause and load it again`, { cause });
+    }
     const added = images.flatMap(({ id, tags }) =>
-      tags.map((tag) => [normalizeImage(tag), { id, file }] as const),
+      tags.map((tag) => [normalizeImage(tag), { id, file, overrides: hostIds?.get(tag) }] as const),
     );
-    const index = { ...(await this.#read()), ...Object.fromEntries(added) };
-    await replaceFile(join(this.#folder, 'index.json'), JSON.stringify(index, undefined, 2));
-    return names;
+    const index = { ...before, ...Object.fromEntries(added) };
+    await replaceFile(join(this.#folder, 'index.json'), JSON.stringify(index, undefined, 2), { flush: true });
+    await this.#prune(index);
+    return images.flatMap(({ tags }) => tags);
+  }
+
+  async #prune(index: Index): Promise<void> {
+    const needed = new Set(Object.values(index).map(({ file }) => file));
+    for (const file of await readdir(this.#folder))
+      if (OWN_FILE.test(file) && !needed.has(file)) await rm(join(this.#folder, file), { force: true });
   }
 
   async #read(): Promise<Index> {

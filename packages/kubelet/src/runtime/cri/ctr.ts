@@ -61,7 +61,11 @@ export class Ctr {
   /** Imports an archive, and returns the names of its images. */
   async import(tar: Readable): Promise<string[]> {
     tar.on('error', harmless('the pipeline reports it'));
-    const output = await this.#run([...(await this.#images('import')), '-'], tar);
+    // Without a platform, ctr also requires compatible ones, such as 386, which an archive may only list.
+    const output = await this.#run(
+      [...(await this.#images('import')), '--platform', `linux/${ARCH}`, '-'],
+      tar,
+    );
     return [...output.matchAll(/^unpacking (\S+)/gm)].map(([, name = '']) => name);
   }
 

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { onlyPrograms } from '../../testing/programs.ts';
-import { inspectInEngine } from './engine-api.ts';
+import { askEngine } from './engine-api.ts';
 
 test('images are looked up in the engine that DOCKER_HOST points to', async (t) => {
   const socket = join(onlyPrograms(t, {}), 'docker.sock');
@@ -15,6 +15,6 @@ test('images are looked up in the engine that DOCKER_HOST points to', async (t) 
   await once(engine.listen(socket), 'listening');
   t.after(() => void engine.close());
   process.env.DOCKER_HOST = `unix://${socket}`;
-  assert.deepEqual(await inspectInEngine('web:1'), { id: 'sha256:abc' });
-  assert.equal(await inspectInEngine('db:1'), undefined);
+  assert.deepEqual(await askEngine('/images/web%3A1/json'), { Id: 'sha256:abc', RepoTags: ['web:1'] });
+  assert.equal(await askEngine('/images/db/json'), undefined);
 });

@@ -1,44 +1,28 @@
 import type { IncomingMessage } from 'node:http';
-import { json } from 'node:stream/consumers';
+import { json, text } from 'node:stream/consumers';
+import { expecting } from '@kubelab/component-base/errors';
 import { http } from '@kubelab/component-base/http';
 import { USUAL_SOCKET } from './core/engine.ts';
-import { isOtherImage } from '../../images/reference.ts';
 
-const INSPECT_TIMEOUT_MS = 5_000;
-/** The timeout is long, because an engine with a graph driver writes the whole image to disk before it sends the first byte. */
-const SAVE_TIMEOUT_MS = 15 * 60_000;
-
-/**
- * Looks up an image's ID in the host's engine. Like the other functions in this file, it returns undefined if there is no engine or the
- * image is missing.
- */
-export async function inspectInEngine(name: string): Promise<{ readonly id: string } | undefined> {
-  const body = await askEngine<{ Id?: string; RepoTags?: string[] | null }>(
-    `/images/${encodeURIComponent(name)}/json`,
-  );
-  return body?.Id === undefined || isOtherImage(name, body.RepoTags ?? []) ? undefined : { id: body.Id };
-}
+const ANSWER_MS = 5_000;
 
 export async function askEngine<T>(path: string): Promise<T | undefined> {
-  const response = await get(path, INSPECT_TIMEOUT_MS);
+  const response = await getFromEngine(path);
   return response === undefined ? undefined : ((await json(response)) as T);
 }
 
-/** Streams the image from the engine as a `docker save` archive. */
-export function saveFromEngine(name: string): Promise<IncomingMessage | undefined> {
-  return get(`/images/${encodeURIComponent(name)}/get`, SAVE_TIMEOUT_MS);
-}
-
-function get(path: string, timeout: number): Promise<IncomingMessage | undefined> {
+/** Sends a request to the host's engine. Returns undefined for a 404, or if this user has no running engine. */
+export async function getFromEngine(path: string, timeout = ANSWER_MS): Promise<IncomingMessage | undefined> {
   const socketPath = /^unix:\/\/(.+)/.exec(process.env.DOCKER_HOST ?? '')?.[1] ?? USUAL_SOCKET;
-  return new Promise((resolve) => {
-    const outgoing = http.request({ socketPath, path, timeout }, (response) => {
-      if (response.statusCode === 200) return resolve(response);
-      response.resume();
-      resolve(undefined);
-    });
-    outgoing.once('timeout', () => outgoing.destroy());
-    outgoing.once('error', () => resolve(undefined));
-    outgoing.end();
-  });
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const outgoing = http.request({ socketPath, path, timeout }, resolve);
+    outgoing.once('timeout', () =>
+      outgoing.destroy(new Error("the host's container engine is not responding")),
+    );
+    outgoing.on('error', reject).end();
+  }).catch(expecting('ENOENT', 'ENOTSOCK', 'ECONNREFUSED', 'EACCES'));
+  if (response === undefined || response.statusCode === 200) return response;
+  const message = (await text(response)).trim();
+  if (response.statusCode === 404) return undefined;
+  throw new Error(`the host's container engine responded with ${response.statusCode}: ${message}`);
 }

@@ -1,0 +1,172 @@
+import { aggregateMessages } from '@kubelab/api';
+import { errorMessage } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
+import type { PullSecret } from '../core/credentials.ts';
+import { registryOf } from '../core/image-names.ts';
+import { ARCH, type ImageInfo } from '../runtime/types.ts';
+import { ANY_ID, type ImageCopy, type ImageScope, type ImageSource } from './image-sources.ts';
+import type { PullRecords } from './pull-records.ts';
+
+export interface ImageFetcherOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
+  readonly sources: readonly ImageSource[];
+  /** Undefined if every pod may use every image that is on the node. */
+  readonly records?: PullRecords | undefined;
+}
+
+export interface WantedImage {
+  readonly image: string;
+  readonly policy: string;
+  readonly secrets: Promise<PullSecret[]>;
+}
+
+/** The copy of an image in the first source that has one. */
+export interface Offer extends ImageCopy {
+  readonly source: string;
+  /** True if the copy is only a fallback, because the registry may have a newer or a native image. */
+  readonly isRegistryFirst: boolean;
+}
+
+/** Matches the rate limit errors of registries. */
+const RATE_LIMIT = /toomanyrequests|too many requests|rate limit/i;
+const TIMED_OUT = /timeout|timed out|deadline exceeded/i;
+/** After a registry has timed out, images that have a fallback do not wait for it again for this long. */
+const UNREACHABLE_MS = 5 * 60_000;
+
+/** Chooses between the image sources and the registry, and puts the image into the container runtime. */
+export class ImageFetcher {
+  readonly #options: ImageFetcherOptions;
+  /**
+   * For each fetched image name, the image's id in its source and in the runtime. The ids differ if the two
+   * use different image stores, or if the registry had a newer image.
+   */
+  readonly #fetched = new Map<string, { readonly sourceId: string; readonly id: string }>();
+  readonly #unreachableUntilMs = new Map<string, number>();
+
+  constructor(options: ImageFetcherOptions) {
+    this.#options = options;
+  }
+
+  async offer({ image, policy }: WantedImage): Promise<Offer | undefined> {
+    for (const source of this.#options.sources) {
+      try {
+        const copy = await lookUp(source, image);
+        if (copy === undefined) continue;
+        const mayDiffer = (policy === 'Always' && !image.includes('@')) || isForeign(copy);
+        const isRegistryFirst = mayDiffer && (await source.isFromRegistry?.(image)) === true;
+        return { ...copy, source: describe(copy, source), isRegistryFirst };
+      } catch (err) {
+        this.#options.log.warn('image source failed', { source: source.name, image, err });
+      }
+    }
+    return undefined;
+  }
+
+  /** Reports whether the runtime's image is at least as new as the offered one. */
+  isCurrent(image: string, present: ImageInfo, { id }: Offer): boolean {
+    const fetched = this.#fetched.get(image);
+    return id === ANY_ID || id === present.id || (fetched?.sourceId === id && fetched.id === present.id);
+  }
+
+  /** Fetches the image, and returns where it came from. */
+  async fetch(
+    wanted: WantedImage,
+    offer: Offer | undefined,
+    mayUse: (info: ImageInfo) => Promise<boolean>,
+  ): Promise<string> {
+    const { image } = wanted;
+    const failures: string[] = [];
+    try {
+      if (offer?.isRegistryFirst) return await this.#pullInsteadOf(offer, wanted);
+      return (await this.load(image, 'all', failures)) ?? (await this.#pull(wanted));
+    } catch (error) {
+      const why = errorMessage(error);
+      if (offer?.isRegistryFirst) {
+        // Do not go back to the source's copy if an earlier pull brought a newer image.
+        const present = await this.#options.runtime.imageStatus(image);
+        const isKept = present && this.isCurrent(image, present, offer) && (await mayUse(present));
+        const source = isKept ? "the node's existing copy" : await this.load(image, 'all', failures);
+        if (source !== undefined) return `${source}, because the pull from the registry failed: ${why}`;
+      }
+      const isLimited = RATE_LIMIT.test(why) && this.#options.sources.length > 0;
+      const wayOut =
+        `nodes pull without the host's credentials: run "docker pull ${image}" on the host, ` +
+        'or "kubelab load" with an archive, and all nodes will get the image from there';
+      throw new Error([...failures, why, ...(isLimited ? [wayOut] : [])].join('; '), { cause: error });
+    }
+  }
+
+  /** Loads the image from the first source that has it, and returns where it came from. Appends to `failures`. */
+  async load(image: string, scope: ImageScope, failures: string[] = []): Promise<string | undefined> {
+    const { runtime, sources, records, log } = this.#options;
+    for (const source of sources) {
+      let copy: ImageCopy | undefined;
+      try {
+        copy = await lookUp(source, image, scope);
+        if (copy === undefined) continue;
+        await runtime.loadImage(await source.archive(image, scope), image);
+        const info = await runtime.imageStatus(image);
+        if (info === undefined) throw new Error('the loaded archive does not contain the image');
+        await records?.recordLoaded(info.id);
+        this.#fetched.set(image, { sourceId: copy.id, id: info.id });
+        log.info('image loaded', { image, source: source.name });
+        return describe(copy, source);
+      } catch (err) {
+        failures.push(`${copy === undefined ? source.name : describe(copy, source)}: ${errorMessage(err)}`);
+        log.warn('image source failed', { source: source.name, image, err });
+      }
+    }
+    return undefined;
+  }
+
+  async #pullInsteadOf(offer: Offer, wanted: WantedImage): Promise<string> {
+    const { clock, runtime } = this.#options;
+    const registry = registryOf(wanted.image);
+    if (clock.monotonic() < (this.#unreachableUntilMs.get(registry) ?? 0))
+      throw new Error(`${registry} timed out in the last ${UNREACHABLE_MS / 60_000} minutes`);
+    const source = await this.#pull(wanted).catch((error: unknown) => {
+      if (TIMED_OUT.test(errorMessage(error)))
+        this.#unreachableUntilMs.set(registry, clock.monotonic() + UNREACHABLE_MS);
+      throw error;
+    });
+    const info = await runtime.imageStatus(wanted.image);
+    if (info !== undefined) this.#fetched.set(wanted.image, { sourceId: offer.id, id: info.id });
+    return source;
+  }
+
+  /** Pulls the image, trying each matching image pull secret until one works. If none matches, pulls anonymously. */
+  async #pull({ image, secrets }: WantedImage): Promise<string> {
+    const { runtime, records } = this.#options;
+    const [first, ...others] = await secrets;
+    const problems: string[] = [];
+    for (const secret of [first, ...others]) {
+      const pull = () => runtime.pullImage(image, secret?.credentials);
+      try {
+        await (records?.record(image, secret, pull) ?? pull());
+        return `the registry ${registryOf(image)}`;
+      } catch (error) {
+        problems.push(errorMessage(error));
+      }
+    }
+    throw new Error(aggregateMessages(problems));
+  }
+}
+
+async function lookUp(
+  source: ImageSource,
+  image: string,
+  scope?: ImageScope,
+): Promise<ImageCopy | undefined> {
+  const found = await source.lookUp(image, scope);
+  return typeof found === 'string' ? { id: found } : found;
+}
+
+function isForeign({ architecture }: ImageCopy): boolean {
+  return Boolean(architecture) && architecture !== ARCH;
+}
+
+function describe(copy: ImageCopy, { name }: ImageSource): string {
+  return (
+    (copy.source ?? name) +
+    (isForeign(copy) ? ` (built for ${copy.architecture}, but the node is ${ARCH})` : '')
+  );
+}
