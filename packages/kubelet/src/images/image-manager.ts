@@ -7,6 +7,7 @@ import { credentialsFor, parseDockerConfig, type PullSecret } from '../core/cred
 import { imageNameProblem, pullPolicyOf } from '../core/image-names.ts';
 import type { ContainerSpec, PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
+import { hollowPull } from '../runtime/hollow/hollow-run.ts';
 import type { ImageInfo } from '../runtime/types.ts';
 import type { ObjectStore } from '../volumes/object-store.ts';
 import { ImageFetcher, type ImageFetcherOptions, type Offer, type WantedImage } from './image-fetcher.ts';
@@ -79,6 +80,8 @@ export class ImageManager {
     const secrets = this.#secrets(pod, image);
     secrets.catch(harmless('only a pull needs the Secrets, and it reports the error'));
     const request = { pod, image, policy, event, secrets, key: `${pod.metadata.uid}/${image}` };
+    const simulated = runtime.isHollow ? hollowPull(pod, container.name, this.#options.clock) : undefined;
+    if (simulated !== undefined && policy !== 'Never') return this.#fetch(request, undefined, simulated);
     // Pods that start together share one request to the runtime.
     const known = await this.#once(`status ${image}`, () => runtime.imageStatus(image));
     const alreadyPresent = `Container image "${image}" already present on machine and can be accessed by the pod`;
@@ -101,7 +104,6 @@ export class ImageManager {
       event('Normal', 'Pulled', `${alreadyPresent}. Source: ${offer.source}.`);
       return known;
     }
-    this.#checkBackoff(request);
     return this.#fetch(request, offer);
   }
 
@@ -136,7 +138,12 @@ export class ImageManager {
     }
   }
 
-  async #fetch(request: ImageRequest, knownOffer: Offer | undefined): Promise<ImageInfo> {
+  async #fetch(
+    request: ImageRequest,
+    knownOffer?: Offer,
+    simulated?: () => Promise<void>,
+  ): Promise<ImageInfo> {
+    this.#checkBackoff(request);
     const { pod, image, key, event } = request;
     const secrets = (pod.spec.imagePullSecrets ?? []).map(({ name }) => `${pod.metadata.namespace}/${name}`);
     const { clock, runtime } = this.#options;
@@ -144,6 +151,7 @@ export class ImageManager {
     const queuedMs = clock.monotonic();
     let startMs = queuedMs;
     try {
+      await simulated?.();
       const offer = knownOffer ?? (await this.#offer(request));
       const source = await this.#once(`pull ${image} ${offer?.isRegistryFirst} ${secrets.join()}`, () =>
         this.#slots.run(() => {

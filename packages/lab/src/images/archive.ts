@@ -76,7 +76,10 @@ export async function readArchive(path: string, scratch: string, name?: string):
   await pipeline(
     plainArchive(createReadStream(unpacked), () => named),
     createWriteStream(rewritten),
-  );
+  ).catch((cause: unknown) => {
+    const problem = `cannot copy ${path} to ${scratch} (${errorMessage(cause)})`;
+    throw new Error(`${problem}: fix the cause, or set TMPDIR to another folder`, { cause });
+  });
   return { path: rewritten, images };
 }
 
@@ -162,7 +165,9 @@ const MAGIC: readonly (readonly [hex: string, kind: Packing])[] = [
 
 /** Validates the archive and returns the path of the uncompressed tar. A compressed archive is decompressed into `scratch`. */
 async function unpack(path: string, scratch: string): Promise<string> {
-  const start = await firstBytes(path, 6);
+  const start = await firstBytes(path, 6).catch((error: unknown) => {
+    throw tarProblem(path, error);
+  });
   const kind = MAGIC.find(([hex]) => start.startsWith(hex))?.[1];
   const target = kind === undefined ? path : `${scratch}/unpacked.tar`;
   const bytesMax = Math.min(ARCHIVE_BYTES_MAX, kind === undefined ? Infinity : await freeBytes(scratch));

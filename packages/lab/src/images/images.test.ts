@@ -141,7 +141,8 @@ suite('images', () => {
   test('drops the OCI index, which containerd would prefer to the manifest', async () => {
     await writeTar(join(folder, 'both.tar'), { ...layout('web:1'), ...saved(['web:1']) });
     const { path } = await read(join(folder, 'both.tar'));
-    const names = await Array.fromAsync(entriesOf(createReadStream(path)), ({ name }) => name);
+    const names = [];
+    for await (const { name } of entriesOf(createReadStream(path))) names.push(name);
     assert.deepEqual(
       names.filter((name) => !name.startsWith('blobs/')),
       ['layer.tar', 'manifest.json'],
