@@ -129,3 +129,8 @@ test("containerd's restrict_oom_score_adj is true only on nodes that cannot lowe
   assert.match(containerdConfig('/data', '/hosts', cni, true), /restrict_oom_score_adj = false/);
   assert.match(containerdConfig('/data', '/hosts', cni, false), /restrict_oom_score_adj = true/);
 });
+
+test('containerd lets pods without root listen on low ports and use ping', () => {
+  const config = containerdConfig('/data', '/hosts', { programs: '/bin', config: '/net.d' }, true);
+  assert.match(config, /\.cri"\][^[]*enable_unprivileged_ports = true\s+enable_unprivileged_icmp = true/);
+});

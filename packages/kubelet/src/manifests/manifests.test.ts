@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -7,9 +7,10 @@ import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
 import { Pod } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
-import { realClock } from '@kubelab/component-base';
+import { realClock, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import { startTestKubelet, type TestKubelet } from '../testing/test-kubelet.ts';
+import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
+import { startTestKubelet, type TestKubelet, testPod } from '../testing/test-kubelet.ts';
 import { readManifest } from './read-manifest.ts';
 
 const MANIFEST = `apiVersion: v1
@@ -188,4 +189,39 @@ test('a static pod that does not fit is rejected before the Node exists, and sta
   assert.deepEqual(await running(), ['b']);
   await request('a', '1m');
   await eventually('a runs', async () => (await running()).includes('a'));
+});
+
+test('static pods keep running while their folder cannot be read, also across a restart of the kubelet', async (t) => {
+  const [real, link] = [await mkdtemp(join(folder, '.real-')), join(folder, '.link')];
+  const pointAt = async (target: string) => {
+    await symlink(target, `${link}.new`);
+    await rename(`${link}.new`, link);
+  };
+  await writeFile(join(real, 'web.yaml'), MANIFEST);
+  await pointAt(real);
+  const runtime = new HollowRuntime({ clock: realClock, podCidr: () => '10.244.1.0/24' });
+  t.after(() => runtime.close());
+  let failures = 0;
+  const warn = (message: string) => void (failures += Number(message === 'Unable to read config path'));
+  const options = {
+    runtime,
+    log: { ...silentLogger, warn },
+    flags: { 'file-check-frequency': 20, 'pod-manifest-path': link },
+  };
+  const running = async () =>
+    (await runtime.listPods()).containers.filter(({ state }) => state === 'running').map(({ id }) => id);
+  kubelet = await startTestKubelet(options);
+  await eventually('it runs', async () => (await running()).length === 1);
+  const ids = await running();
+
+  await pointAt(link); // A symlink loop makes reads fail even for root.
+  await eventually('several reads have failed', () => failures > 3);
+  await kubelet.stop();
+  kubelet = await startTestKubelet(options);
+  const { client } = kubelet;
+  await client.create(Pod, testPod('other'));
+  await eventually('other pods start', () => client.objects(Pod)[0]?.status?.phase === 'Running');
+  await pointAt(real);
+  await eventually('the mirror pod exists', () => client.objects(Pod).length === 2);
+  assert.deepEqual((await running()).slice(0, 1), ids);
 });

@@ -144,3 +144,30 @@ test('NET-1 without nftables, the kubelet writes its rules to dedicated iptables
     /-d 10.244.0.0\/16 -j RETURN\n.*-d 192.0.2.1 -j RETURN\n.*\n.*-s 10.244.1.0\/24 -j MASQUERADE\nCOMMIT/,
   );
 });
+
+for (const [missing, tool] of [
+  [/fib/, 'iptables-restore'],
+  [/table ip6[^]*fib/, 'iptables-restore'],
+  [/fib|iptables/, 'nft'],
+] as const)
+  test(`on a node that rejects ${missing}, the first rules are written with ${tool}`, async (t) => {
+    const written: string[] = [];
+    const network = new NodeNetwork({
+      nodeName: 'node-1',
+      flags: { 'cluster-cidr': '' },
+      clock: new FakeClock(),
+      log: silentLogger,
+      routeTable: async () => '',
+      podCidr: { cidr: '10.244.1.0/24,fd00:1::/64' },
+      nodes: { list: () => [] },
+      workers: { addresses: () => [] },
+      async run(program, args, input = '') {
+        if (missing.test(program + input)) throw new Error('not supported');
+        if (!args.includes('--check')) written.push(program);
+        return '';
+      },
+    });
+    void network.run(t.signal);
+    await eventually('the rules', () => written.length > 0);
+    assert.equal(written[0], tool);
+  });
