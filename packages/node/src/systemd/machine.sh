@@ -76,7 +76,7 @@ restore_path() {
 
 restore() {
   old=$(mktemp -d run/kubelab/restore.XXXXXX)
-  trap 'rm -rf "$old"' EXIT
+  trap 'rm -rf --one-file-system "$old"' EXIT
   base64 -d | tar --numeric-owner -C "$old" -xzpf -
   record_units
   changed=$(comm -3 <(describe) <(cd "$old" && describe) | sed 's/^\t//' | cut -f1 | uniq | while read -r path; do
