@@ -16,6 +16,7 @@ import { reset } from './reset.ts';
 import { services } from './services.ts';
 import { thousand } from './thousand.ts';
 import { trace } from './trace.ts';
+import { why } from './why.ts';
 
 /** All benchmarks, in the order in which they run. */
 export const measures: readonly Measure[] = [
@@ -34,6 +35,7 @@ export const measures: readonly Measure[] = [
   record,
   api,
   trace,
+  why,
   beside,
   thousand,
 ];

@@ -105,7 +105,7 @@ export function renderScan({ summary, details, unread, namespace, problems, pend
     const names = affected
       .filter(({ kind }) => !isCounted || kind !== 'Pod')
       .map((each) => label(each, namespace ?? subject.namespace));
-    const affects = [some(names.toSorted()), isCounted && `${pods.length} pods`].filter(Boolean).join(', ');
+    const affects = [isCounted && `${pods.length} pods`, some(names.toSorted())].filter(Boolean).join(', ');
     const lines = [
       answer,
       ...evidence.map((line) => `  ${line}`),

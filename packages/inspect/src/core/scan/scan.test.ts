@@ -1,0 +1,228 @@
+/** The cases that need real containers are in tests/why-scan.long.test.ts. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseLabelSelector } from '@kubelab/api/labels';
+import { parseApiPath } from '../api-path.ts';
+import { diagnose } from '../why/explain.ts';
+import { gather } from '../why/gather.ts';
+import {
+  DEPLOYMENTS,
+  type Kind,
+  NAMESPACES,
+  NODES,
+  PODS,
+  type Read,
+  REPLICA_SETS,
+  SERVICES,
+  SLICES,
+} from '../why/kinds.ts';
+import { renderScan } from './report.ts';
+import { scan } from './scan.ts';
+
+const NOW = Date.parse('2026-01-01T01:00:00Z');
+const ago = (seconds: number) => new Date(NOW - seconds * 1000).toISOString();
+const ready = (status = 'True') => ({ conditions: [{ type: 'Ready', status }] });
+
+function make(kind: Kind, name: string, fields: object = {}, metadata: object = {}) {
+  const namespace = [NODES, NAMESPACES].includes(kind) ? undefined : 'n';
+  const defaults = { name, namespace, uid: kind.kind + name, creationTimestamp: ago(900), labels: {} };
+  return { kind, metadata: { ...defaults, ...metadata }, ...fields };
+}
+
+/** A Deployment with three pods and a Service. */
+function app(name: string, { container = {}, status = {}, service = {}, nodeName = 'up' } = {}) {
+  const labels = { app: name };
+  const of = (kind: string) => ({
+    labels,
+    ownerReferences: [{ kind, name, uid: kind + name, controller: true }],
+  });
+  const own = {
+    name: 'c',
+    ready: true,
+    restartCount: 0,
+    state: { running: { startedAt: ago(300) } },
+    ...status,
+  };
+  const pod = {
+    spec: { nodeName, restartPolicy: 'Always', containers: [{ name: 'c', ...container }] },
+    status: {
+      ...ready(own.ready ? 'True' : 'False'),
+      podIPs: [{ ip: '10.0.0.1' }],
+      containerStatuses: [own],
+    },
+  };
+  const counts = { replicas: 3, updatedReplicas: 3, availableReplicas: own.ready ? 3 : 0 };
+  const slice = { ports: [{}], endpoints: [{ conditions: { ready: own.ready } }] };
+  return [
+    make(DEPLOYMENTS, name, { spec: { replicas: 3, selector: { matchLabels: labels } }, status: counts }),
+    make(REPLICA_SETS, name, {}, of('Deployment')),
+    ...[0, 1, 2].map((index) => make(PODS, `${name}-${index}`, pod, of('ReplicaSet'))),
+    make(SERVICES, name, {
+      spec: { clusterIP: '10.96.0.9', selector: labels, ports: [{ port: 80 }], ...service },
+    }),
+    make(SLICES, name, slice, { labels: { 'kubernetes.io/service-name': name } }),
+  ];
+}
+
+function cluster(
+  objects: readonly ReturnType<typeof make>[],
+  { log = '', address = '0.0.0.0', ports = [80], forbidden = /^$/ } = {},
+) {
+  const all = [make(NAMESPACES, 'n'), make(NODES, 'up', { status: ready() }), ...objects];
+  const paths: string[] = [];
+  const discovered = (...kinds: Kind[]) => ({
+    resources: kinds.map(({ resource, kind }) => ({
+      name: resource,
+      kind,
+      namespaced: true,
+      verbs: ['list'],
+    })),
+  });
+  const apps = { groupVersion: 'apps/v1', version: 'v1' };
+  const discovery: Record<string, object> = {
+    '/apis': { groups: [{ name: 'apps', versions: [apps], preferredVersion: apps }] },
+    '/api/v1': discovered(PODS, SERVICES),
+    '/apis/apps/v1': discovered(DEPLOYMENTS, REPLICA_SETS),
+  };
+  const read = (async (path: string) => {
+    paths.push(path);
+    if (forbidden.test(path)) throw new Error('forbidden');
+    const { pathname, searchParams } = new URL(path, 'https://api');
+    const { resource, namespace, name, subresource } = parseApiPath(pathname) ?? {};
+    if (resource === undefined) return discovery[pathname];
+    if (subresource === 'log') return log;
+    if (subresource !== undefined)
+      return { sockets: ports.map((port) => ({ protocol: 'TCP', address, port })) };
+    const selector = parseLabelSelector(searchParams.get('labelSelector') ?? '');
+    const named = name ?? searchParams.get('fieldSelector')?.split('=')[1];
+    const items = all.filter(
+      ({ kind, metadata }) =>
+        kind.resource === resource &&
+        [undefined, metadata.namespace].includes(namespace) &&
+        [undefined, metadata.name].includes(named) &&
+        selector.matches(metadata.labels),
+    );
+    return name === undefined ? { items } : items[0];
+  }) as Read;
+  return { read, paths };
+}
+
+async function scanned(...given: Parameters<typeof cluster>): Promise<string> {
+  const { read } = cluster(...given);
+  const found = await scan(read, 'n', NOW, read);
+  return `${found.outcome}: ${renderScan(found)}`;
+}
+
+const exit = (seconds: number) => ({
+  terminated: { reason: 'Error', exitCode: 1, startedAt: ago(seconds + 1), finishedAt: ago(seconds) },
+});
+const CRASHED = { ready: false, restartCount: 3, state: exit(5) };
+const calls = (value: string, name = 'DB_URL') => ({ env: [{ name, value }] });
+const declares = (...ports: number[]) => ({ ports: ports.map((containerPort) => ({ containerPort })) });
+
+test('SCAN-1 a dead node is one finding, and comes first', async () => {
+  const stranded = 'bcdefghijk'
+    .split('')
+    .flatMap((name) => app(name, { nodeName: 'down', status: { ready: false } }));
+  const text = await scanned([
+    make(NODES, 'down', { status: ready('Unknown') }),
+    ...app('a', { status: CRASHED }),
+    ...stranded,
+  ]);
+  assert.deepEqual(text.match(/^\d\. .*/gm), ['1. Node down', '2. Deployment a']);
+  assert.match(text, /Affects: 30 pods, Deployment b, .* and 15 more\n/);
+});
+
+test('SCAN-1 a client is part of the finding about its Service only if its log names that Service', async () => {
+  const objects = [
+    ...app('api', { status: CRASHED, container: calls('http://db') }),
+    ...app('db', { status: CRASHED }),
+  ];
+  assert.match(
+    await scanned(objects, { log: 'cannot connect to db:80' }),
+    /1 problem[^]*1\. Deployment db[^]*Affects: .*Deployment api/,
+  );
+  assert.match(await scanned(objects, { log: 'syntax error' }), /2 problems/);
+});
+
+test('a log is quoted as text, with the error above a stack trace', async () => {
+  const log = 'started\n\u001b[31mpanic: no \u001b]0;title\u0007\n at a\n at b\n at c\n';
+  assert.deepEqual((await scanned(app('a', { status: CRASHED }), { log })).match(/(?<=log: ).*/g), [
+    'panic: no ␛]0;title␇',
+    'at a',
+    'at b',
+    'at c',
+  ]);
+});
+
+test('a wrong address is reported without its password', async () => {
+  const text = await scanned([
+    ...app('a', { container: calls('postgres://u:hunter2@stoer:80/x') }),
+    ...app('store'),
+  ]);
+  assert.match(text, /^problem: [^]*stoer:80 in variable DB_URL[^]*did you mean store\?/);
+  assert.doesNotMatch(text, /hunter2/);
+});
+
+test('a listener on the loopback address is a problem', async () => {
+  assert.match(
+    await scanned(app('a'), { address: '127.0.0.1' }),
+    /1\. Service a\n.*127\.0\.0\.1:80, which only/,
+  );
+});
+
+test('SCAN-2 the usual contents of charts raise no alarm', async () => {
+  const cases: Record<string, Parameters<typeof cluster>> = {
+    'a wrong declared port': [app('a', { container: declares(3000) })],
+    'a headless Service with a placeholder port': [
+      app('a', { service: { clusterIP: 'None' } }),
+      { ports: [9] },
+    ],
+    'a second port that is closed': [app('a', { service: { ports: [{ port: 80 }, { port: 443 }] } })],
+    'a server that is turned off': [app('a', { container: declares(80) }), { ports: [] }],
+    'an optional service': [app('a', { container: calls('http://tracing:4317') })],
+    'a host on the internet': [app('a', { container: calls('https://example.com') })],
+    'an image in a variable': [app('db', { container: calls('db:16', 'DB_IMAGE') })],
+    'errors in a log': [app('a'), { log: 'error\n'.repeat(9) }],
+  };
+  for (const [name, given] of Object.entries(cases)) assert.match(await scanned(...given), /^healthy/, name);
+  const young = app('a', { status: { state: { running: { startedAt: ago(40) } } } });
+  assert.match(await scanned(young, { ports: [] }), /^unknown: [^]*In progress:/);
+  assert.match(await scanned(app('a'), { ports: [] }), /^problem: /);
+});
+
+test('a Deployment whose pod has recovered is healthy, but not while the pod keeps restarting', async () => {
+  const summaryAfter = async (seconds: number) => {
+    const status = {
+      restartCount: 3,
+      lastState: exit(seconds),
+      state: { running: { startedAt: ago(seconds) } },
+    };
+    const { read } = cluster(app('a', { status }));
+    return diagnose(await gather(read, { ...DEPLOYMENTS, namespace: 'n', name: 'a' }, NOW, read)).summary;
+  };
+  assert.match(
+    await summaryAfter(120),
+    /^Deployment a is healthy: .* available\. A pod restarted recently\.$/,
+  );
+  assert.match(await summaryAfter(1), /^Deployment a is available, but .* exited with code 1\.$/);
+});
+
+test('WHY-1 a scan says what it could not read', async () => {
+  for (const forbidden of [/\/log/, /sockets/, /services/, /nodes/, /kube-system/, /events/, /apps/])
+    assert.match(
+      await scanned(app('a'), { forbidden }),
+      /^unknown: [^]*Not examined:\n {2}cannot .*forbidden/,
+      forbidden.source,
+    );
+  await assert.rejects(scan(cluster([]).read, 'other', NOW), /Namespace other not found/);
+});
+
+test('a further workload costs one log and one list of sockets', async () => {
+  const reads = async (names: string) => {
+    const { read, paths } = cluster(names.split('').flatMap((name) => app(name)));
+    await scan(read, 'n', NOW, read);
+    return paths.length;
+  };
+  assert.equal((await reads('abcdef')) - (await reads('a')), 10);
+});
