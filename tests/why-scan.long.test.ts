@@ -13,7 +13,7 @@ import { findBusybox, writeTestImage } from './support/test-image.ts';
 import { Asker } from './why/asker.ts';
 import { object } from './why/objects.ts';
 import { REGISTRY_POD, SCRIPTS, sh, tier } from './why/shop.ts';
-import { CLUSTER_FAULTS, type Fault, FAULTS } from './why/shop-faults.ts';
+import { CLUSTER_FAULTS, type Fault, FAULTS, FURTHER_FAULTS } from './why/shop-faults.ts';
 
 const WAIT_MS = 180_000;
 const busybox = findBusybox();
@@ -82,7 +82,9 @@ suite('kubelab why without an object', { skip, timeout: 1_800_000 }, () => {
       });
       t.diagnostic(renderScan(found));
       if (fault.hasFix !== true) return;
-      const commands = must(found.explanation?.next.match(/(?<=`)kube(ctl|lab) [^`]+/g) ?? undefined);
+      const commands = must(
+        found.explanation?.next.match(/(?<=`)(kubectl|kubelab|echo) [^`]+/g) ?? undefined,
+      );
       await asker.run([...commands, REQUEST], name);
       await until(name, ({ outcome }) => outcome === 'healthy');
     });
@@ -113,7 +115,7 @@ suite('kubelab why without an object', { skip, timeout: 1_800_000 }, () => {
         await until(namespace, ({ outcome }) => outcome === 'healthy');
         await asker.run([`k delete namespace ${namespace} --wait=false`]);
       });
-    Object.entries(FAULTS).forEach(testFault);
+    Object.entries({ ...FURTHER_FAULTS, ...FAULTS }).forEach(testFault);
   });
   Object.entries(CLUSTER_FAULTS).forEach(testFault);
 

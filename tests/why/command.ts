@@ -20,7 +20,7 @@ export async function checkWhy(lab: TestLab): Promise<void> {
   const { outcome: after, explanation: none } = await outcome('job/asked', '--namespace=');
   assert.deepEqual([after, none], ['healthy', null]);
   await lab.kubectlOk(['delete', 'job/asked']);
-  assert.match(await lab.ok(['why', 'sa/default']), /^kubelab has no rules for the kind ServiceAccount/);
+  assert.match(await lab.ok(['why', 'cm/kube-root-ca.crt']), /^kubelab has no rules for the kind ConfigMap/);
   await checkExample(lab);
 }
 
@@ -54,6 +54,8 @@ export async function checkArguments(lab: TestLab): Promise<void> {
     await lab.ok(['why', `shop/${name}`]),
     /^Pod web-\S+ is running and ready\.\n.*\n\nshop\/web-\S+ is on node-/,
   );
+  for (const words of [['-A'], ['-n', 'shop']])
+    assert.match(await lab.ok(['why', ...words]), /^Found no problem/);
   const json = JSON.parse(await lab.ok(['why', name, '-nshop', '--json'])) as {
     node: string;
     outcome: string;
@@ -73,6 +75,8 @@ export async function checkArguments(lab: TestLab): Promise<void> {
 
   const errors = [
     [['why', 'pod/nosuch'], 1, /Pod default\/nosuch not found\n/],
+    [['why', '-n', 'nosuch'], 1, /Namespace nosuch not found/],
+    [['why', 'pod/x', '-A'], 2, /cannot be combined/],
     [['why', 'node-1'], 1, /Pod default\/node-1 not found\. For another kind, write <kind>\/node-1/],
     [['why', 'deplyment/web'], 1, /doesn't have a resource type "deplyment"; did you mean "deployment"/],
     [['why', 'deploy/web', '-o', 'yaml'], 2, /one of text, json/],

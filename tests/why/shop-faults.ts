@@ -301,3 +301,24 @@ export const CLUSTER_FAULTS: Record<string, Fault> = {
     hasFix: true,
   },
 };
+
+const policy = (app: string, spec: object) =>
+  object('networking.k8s.io/v1', 'NetworkPolicy', 'p', {
+    spec: { podSelector: { matchLabels: { app } }, ...spec },
+  });
+
+/** Faults that are not among the 46. */
+export const FURTHER_FAULTS: Record<string, Fault> = {
+  'policy-client': {
+    given: [policy('db', { ingress: [{ from: [{ podSelector: { matchLabels: { app: 'other' } } }] }] })],
+    object: API,
+    cause: /cannot reach Service db.* NetworkPolicy p does not allow/,
+    hasFix: true,
+  },
+  'policy-dns': {
+    later: [policy('front', { policyTypes: ['Egress'], egress: [{ ports: [{ port: 8080 }] }] })],
+    object: 'Deployment/front',
+    cause: /NetworkPolicy p does not allow .* port 53/,
+    hasFix: true,
+  },
+};

@@ -58,7 +58,7 @@ function isAboutPlacement({ explanation }: Diagnosis): boolean {
 }
 
 export const why = defineCommand({
-  usage: 'why [<kind>/<name>] [-n <namespace> | -A]',
+  usage: 'why [<kind>/<name>] [-n <namespace> | -A] [--to <url>]',
   summary:
     'Finds the problems in a namespace, or explains what blocks one object, and suggests the next step. ' +
     'For a pod it also shows how the scheduler rated each node.',

@@ -1,5 +1,5 @@
 /** Finds the problems in a namespace or in the whole cluster, with the same rules that explain a single object. */
-import type { Node, Pod } from '@kubelab/api';
+import type { Node, Pod, Service } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
 import { controllerOf } from '@kubelab/api/owners';
 import { isMemberPod } from '@kubelab/api/pods';
@@ -9,7 +9,9 @@ import { find } from '../why/explain.ts';
 import { type Facts, isProblem, type Subject } from '../why/facts.ts';
 import { Question, remembering } from '../why/gather.ts';
 import * as kinds from '../why/kinds.ts';
+import type { Programs } from '../why/program.ts';
 import { type Lookup, subjectOf } from '../why/rules.ts';
+import { type PodCall, withBlockedCalls } from './calls.ts';
 import { type Entry, foundationOf, groupsOf, isScanned } from './inventory.ts';
 import { keyOf, report, type Scan, type Sighting } from './report.ts';
 import { type Collection, snapshot } from './snapshot.ts';
@@ -64,10 +66,15 @@ export async function scan(
   const around = namespace === undefined ? [] : [own, ...(await foundationOf(pods, nodes, look))];
   const groups = [...around.map((subject) => [subject]), ...(await groupsOf(entries, nodes, look))];
   const workloadOf = workloadFinder(entries);
+  const calls: PodCall[] = [];
   const turns = new Semaphore(AT_ONCE);
   const examine = async (group: readonly Subject[]) => {
     const facts = group[0] && (await look.optional(question.about(group[0], [])));
-    return facts === undefined || facts.isGone ? [] : sightingsOf(facts, group, workloadOf);
+    if (facts === undefined || facts.isGone || isNodeDns(facts)) return [];
+    const { programs = [], subject: pod } = facts as Facts & Partial<Programs>;
+    for (const call of programs.flatMap((each) => each.calls))
+      calls.push({ ...call, pod, workload: workloadOf(pod) });
+    return sightingsOf(facts, group, workloadOf);
   };
   const sightings = await Promise.all([
     components(look),
@@ -75,7 +82,11 @@ export async function scan(
   ]);
   const logs =
     readyLogs > READY_LOGS_MAX ? `logs (of ${READY_LOGS_MAX} of ${readyLogs} ready containers)` : 'logs';
-  return report(sightings.flat(), {
+  const all = await withBlockedCalls(sightings.flat(), readText ? calls : [], look, {
+    read: remembered,
+    unread: question.unread,
+  });
+  return report(all, {
     namespace,
     examined: `${entries.length} object${entries.length === 1 ? '' : 's'} with their ${readText ? `events, ${logs} and listening ports` : 'events'}, the nodes and the control plane; no request was sent to an application`,
     unread: [
@@ -83,6 +94,13 @@ export async function scan(
       ...question.unread,
     ],
   });
+}
+
+/** Without a selector, kube-dns lists the Ready nodes, which are examined anyway. Hollow nodes run no DNS. */
+function isNodeDns({ subject, object }: Facts): boolean {
+  const isDns =
+    isKind(subject, kinds.SERVICES) && subject.namespace === 'kube-system' && subject.name === 'kube-dns';
+  return isDns && (object as Service).spec?.selector === undefined;
 }
 
 async function components(look: Lookup): Promise<Sighting[]> {

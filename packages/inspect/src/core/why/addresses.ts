@@ -46,7 +46,15 @@ async function addressesOf({ env = [], envFrom = [], command = [], args = [] }: 
   return [...named, ...urlsIn('its command', [...command, ...args].join(' '))];
 }
 
+/** A configured connection to an existing Service. */
+export interface Call {
+  readonly service: Subject;
+  readonly url: string;
+  readonly source: string;
+}
+
 export interface Addresses {
+  readonly calls: Call[];
   /** The addresses that cannot work. Each answer is a clause about the container. */
   readonly wrong: Explanation[];
   /** The existing Services that errors in the log mention. */
@@ -70,7 +78,7 @@ export async function checkAddresses(
   ];
   const errors = errorsIn(log);
   const mention = (word = '') => errors.findLast((line) => line.match(/\w[\w.-]*\w/g)?.includes(word));
-  const found: Addresses = { wrong: [], failing: [] };
+  const found: Addresses = { calls: [], wrong: [], failing: [] };
   for (const { source, host, port } of await addressesOf(container, look)) {
     const [, name, namespace = pod.metadata.namespace, suffix] =
       /^([^.]+)(?:\.([^.]+)(\.svc(?:\..+)?)?)?$/.exec(host) ?? [];
@@ -83,6 +91,17 @@ export async function checkAddresses(
     const uses = `has the address ${host}${port === undefined ? '' : `:${port}`} in ${source}`;
     const evidence = quote(line === undefined ? [] : [line]);
     const { clusterIP = 'None', ports = [], selector } = service?.spec ?? {};
+    const called = ports.find((each) => (port === undefined ? ports.length === 1 : each.port === port));
+    const isOwn =
+      namespace === pod.metadata.namespace &&
+      selector !== undefined &&
+      labelSetMatcher(selector).matches(pod.metadata.labels);
+    if (service !== undefined && called?.protocol === 'TCP' && !isOwn)
+      found.calls.push({
+        service: subjectOf(SERVICES, service),
+        url: `tcp://${host}:${called.port}`,
+        source,
+      });
     if (service === undefined) {
       const missing = await whyMissing(namespace, name, services, look.in(namespace));
       const answer = `${uses}, but namespace ${namespace} has no Service ${name}`;
@@ -93,8 +112,7 @@ export async function checkAddresses(
       const answer = `${uses}, but Service ${name} only has port ${some(ports.map((each) => `${each.port}`))}`;
       const next = "Use the Service's `port` in the address, or add that port to the Service.";
       found.wrong.push(because('address', answer, evidence, next));
-    } else if (line !== undefined && !(selector && labelSetMatcher(selector).matches(pod.metadata.labels)))
-      found.failing.push(subjectOf(SERVICES, service));
+    } else if (line !== undefined && !isOwn) found.failing.push(subjectOf(SERVICES, service));
   }
   return found;
 }

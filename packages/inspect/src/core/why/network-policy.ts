@@ -154,7 +154,7 @@ export async function checkPolicies(
   const limiting = some(namesFor(restricted));
   const summary =
     `Service ${metadata.name} has ready endpoints, but NetworkPolicy ${limiting} admits only some clients. ` +
-    `Check that yours is among them.`;
+    'Check that yours is among them with `kubelab why pod/CLIENT --to URL`.';
   return unknown(note ? `${summary} ${note}` : summary, examined);
 }
 

@@ -3,7 +3,7 @@ import type { ContainerStatus, Pod } from '@kubelab/api';
 import { builtInContainer } from '@kubelab/api/pods';
 import { cpuMillis } from '@kubelab/api/quantity';
 import type { ListeningSocket } from '../path/sockets.ts';
-import { checkAddresses } from './addresses.ts';
+import { type Call, checkAddresses } from './addresses.ts';
 import { because, type Explanation, type Facts, type Finding, kubectl, through } from './facts.ts';
 import { POD_METRICS } from './kinds.ts';
 import { errorsIn, quote, readLog, whyLogged } from './logs.ts';
@@ -13,6 +13,7 @@ import type { Known, Lookup } from './rules.ts';
 interface Program {
   readonly name: string;
   readonly log: readonly string[];
+  readonly calls: readonly Call[];
   /** What is wrong with it. Each answer is a clause about the container. */
   readonly clues: readonly Explanation[];
 }
@@ -24,7 +25,7 @@ export interface Programs {
 }
 
 /** The causes that only say how a program failed, and not why. */
-const SYMPTOMS = ['crash', 'probe', 'init', 'starting'];
+export const SYMPTOMS = ['crash', 'probe', 'init', 'starting'];
 const REPEATED_ERRORS = 3;
 
 export async function gatherPrograms(pod: Pod, look: Lookup): Promise<Programs & Pick<Facts, 'awaited'>> {
@@ -48,7 +49,12 @@ export async function gatherPrograms(pod: Pod, look: Lookup): Promise<Programs &
       ...(addresses?.wrong ?? []),
       await whyThrottled(pod, status, look),
     ];
-    programs.push({ name, log, clues: clues.filter((clue) => clue !== undefined) });
+    programs.push({
+      name,
+      log,
+      calls: addresses?.calls ?? [],
+      clues: clues.filter((clue) => clue !== undefined),
+    });
     failing.push(...(addresses?.failing ?? []));
   }
   const isProbed = look.events.some(({ reason }) => reason === 'Unhealthy');
