@@ -104,12 +104,16 @@ function cluster(
     );
     return name === undefined ? { items } : items[0];
   }) as Read;
-  return { read, paths };
+  const readText = async (path: string) => {
+    const body = await read(path);
+    return typeof body === 'string' ? body : JSON.stringify(body);
+  };
+  return { read, readText, paths };
 }
 
 async function scanned(...given: Parameters<typeof cluster>): Promise<string> {
-  const { read } = cluster(...given);
-  const found = await scan(read, 'n', NOW, read);
+  const { read, readText } = cluster(...given);
+  const found = await scan(read, 'n', NOW, readText);
   return `${found.outcome}: ${renderScan(found)}`;
 }
 
@@ -198,8 +202,8 @@ test('a Deployment whose pod has recovered is healthy, but not while the pod kee
       lastState: exit(seconds),
       state: { running: { startedAt: ago(seconds) } },
     };
-    const { read } = cluster(app('a', { status }));
-    return diagnose(await gather(read, { ...DEPLOYMENTS, namespace: 'n', name: 'a' }, NOW, read)).summary;
+    const { read, readText } = cluster(app('a', { status }));
+    return diagnose(await gather(read, { ...DEPLOYMENTS, namespace: 'n', name: 'a' }, NOW, readText)).summary;
   };
   assert.match(
     await summaryAfter(120),
@@ -220,9 +224,14 @@ test('WHY-1 a scan says what it could not read', async () => {
 
 test('a further workload costs one log and one list of sockets', async () => {
   const reads = async (names: string) => {
-    const { read, paths } = cluster(names.split('').flatMap((name) => app(name)));
-    await scan(read, 'n', NOW, read);
+    const { read, readText, paths } = cluster(names.split('').flatMap((name) => app(name)));
+    await scan(read, 'n', NOW, readText);
     return paths.length;
   };
   assert.equal((await reads('abcdef')) - (await reads('a')), 10);
+});
+
+test('SCAN-2 the closed port of a pod that was deleted during the scan is no problem', async () => {
+  const { read } = cluster(app('a'), { ports: [] });
+  assert.equal((await scan(read, 'n', NOW, cluster([]).readText)).outcome, 'healthy');
 });

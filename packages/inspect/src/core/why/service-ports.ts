@@ -1,12 +1,29 @@
 /** Compares the ports of a Service with the sockets on which one of its pods listens. */
 import type { Pod, Service } from '@kubelab/api';
+import { isMemberPod, isPodActive, isPodReady } from '@kubelab/api/pods';
 import { acceptsAt, isLoopback, type ListeningSocket, socketText } from '../path/sockets.ts';
 import { address, because, type Explanation, kubectl, nameOf, some, title } from './facts.ts';
-import { containerPorts, runMsOf, START_MS, statusesOf } from './pods.ts';
-import type { Known } from './rules.ts';
+import { pathOf, PODS } from './kinds.ts';
+import { containerPorts, oldest, runMsOf, START_MS, statusesOf } from './pods.ts';
+import type { Known, Lookup } from './rules.ts';
+
+export async function checkPorts(service: Service, pods: readonly Pod[], look: Lookup) {
+  const isServing = (one: Pod) => isPodActive(one) && isPodReady(one) && !isMemberPod(one);
+  const pod = oldest(pods.filter(isServing));
+  if (pod === undefined) return {};
+  const sockets = await look.sockets(pod);
+  const { subject, nowMs, events } = look;
+  const wrongPort = whyWrongPort({ subject, nowMs, events, object: service, isGone: false }, pod, sockets);
+  if (wrongPort !== undefined && look.isLive) {
+    // The pod may have been stopped since it was listed, as happens in every rollout.
+    const current = await look.text('pods', `${pathOf(PODS, subject.namespace)}/${nameOf(pod)}`);
+    if (current === undefined || !isServing(JSON.parse(current) as Pod)) return {};
+  }
+  return { wrongPort, hasSockets: sockets !== undefined };
+}
 
 /** Without `sockets`, only the declared ports can be compared. They prove nothing, so no patch is suggested. */
-export function whyWrongPort(
+function whyWrongPort(
   facts: Known<Service>,
   pod: Pod,
   sockets: readonly ListeningSocket[] | undefined,
@@ -44,7 +61,7 @@ export function whyWrongPort(
       [`container ports: ${some(texts)}`, 'the ports on which the pods really listen are not known'],
       'Check where the program listens. Then correct `targetPort` and `protocol`, or declare that port.',
     );
-    return { ...guess, weight: isOptional ? 'minor' : undefined };
+    return { ...guess, weight: 'minor' };
   }
   const setting = (field: string, value: string | number) => {
     const change = JSON.stringify([{ op: 'replace', path: `/spec/ports/${target.index}/${field}`, value }]);

@@ -2,9 +2,8 @@
 import type { EndpointSlice, Pod, Service } from '@kubelab/api';
 import { isEndpointReady, SERVICE_NAME_LABEL } from '@kubelab/api/endpoints';
 import { labelSetMatcher } from '@kubelab/api/labels';
-import { isMemberPod, isPodActive, isPodReady } from '@kubelab/api/pods';
+import { isPodActive, isPodReady } from '@kubelab/api/pods';
 import { nearest } from '@kubelab/component-base/flags';
-import type { ListeningSocket } from '../path/sockets.ts';
 import {
   address,
   because,
@@ -25,18 +24,17 @@ import {
 } from './facts.ts';
 import { PODS, SERVICES, SLICES } from './kinds.ts';
 import { checkPolicies } from './network-policy.ts';
-import { containerPorts, inTrouble, noPodsStep, oldest, selecting } from './pods.ts';
+import { containerPorts, inTrouble, noPodsStep, selecting } from './pods.ts';
 import { quotaFor, withQuota } from './quota.ts';
 import type { Backend, Known, Lookup, Rules } from './rules.ts';
-import { whyWrongPort } from './service-ports.ts';
+import { checkPorts } from './service-ports.ts';
 import { whyWorkloadLacksPods, workloadWith } from './workloads.ts';
 
 interface Related {
   slices: readonly EndpointSlice[];
   pods: readonly Pod[];
-  /** One ready pod, and its sockets. */
-  sample: Pod | undefined;
-  sockets: readonly ListeningSocket[] | undefined;
+  wrongPort: Explanation | undefined;
+  hasSockets: boolean;
   /** If the selector matches no pod: how the most similar pod differs. */
   nearMiss: string | undefined;
   /** True if the Service is being examined as another object's backend, in which case it does not need an external address. */
@@ -59,8 +57,7 @@ export const serviceRules: Rules<Service, Related> = {
     const related = { slices, pods, isBackend: !look.isAsked };
     if (isServed(service, slices, pods)) {
       const policy = look.isAsked ? await checkPolicies(service, service.spec?.ports ?? [], look) : undefined;
-      const sample = oldest(pods.filter((pod) => isPodActive(pod) && isPodReady(pod) && !isMemberPod(pod)));
-      return { ...related, policy, sample, sockets: sample && (await look.sockets(sample)) };
+      return { ...related, policy, ...(await checkPorts(service, pods, look)) };
     }
     const selector = labelSetMatcher(service.spec?.selector);
     const awaited =
@@ -93,10 +90,10 @@ export const serviceRules: Rules<Service, Related> = {
         'its ports and EndpointSlices; no request was sent',
       );
     const summary = `${title(facts)} is healthy: ${endpoints.filter(isEndpointReady).length} of ${endpoints.length} endpoints are ready.`;
-    const port = facts.sample && whyWrongPort(facts, facts.sample, facts.sockets);
+    const port = facts.wrongPort;
     // A closed port must not make the Service's working ports look broken.
     if (port !== undefined && !(port.isPartial === true && port.weight === 'minor')) return port;
-    const examined = `its selector, ports and endpoints, ${facts.sockets ? "one pod's sockets, " : ''}and its pods' ingress NetworkPolicies, but not its clients' egress; no request was sent`;
+    const examined = `its selector, ports and endpoints, ${facts.hasSockets === true ? "one pod's sockets, " : ''}and its pods' ingress NetworkPolicies, but not its clients' egress; no request was sent`;
     return facts.policy ?? { ...healthy(summary, examined), notes: port === undefined ? [] : [port] };
   },
 };
