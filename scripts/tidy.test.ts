@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, existsSync } from 'node:fs';
+import { readdirSync, readFileSync, existsSync, globSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { suite, test } from 'node:test';
 import { definitionNames, definitionOf } from '@kubelab/api/server';
 import { KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
+import { bareDiscards, bareRecursiveDeletes } from './tidy/discards.ts';
 import { modeTests } from './tidy/modes.ts';
-import { importsOf, readSourceFiles } from './tidy/source-files.ts';
+import { importsOf, readSourceFiles, sourceFile } from './tidy/source-files.ts';
 import {
   circles,
   importsOfOptionalParts,
@@ -55,7 +56,7 @@ const LAYERS: Readonly<Record<string, number>> = {
 
 /** The files and folders in `packages/cli/src`, from the bottom up. Each may only import from lower layers. */
 const CLI_LAYERS = [
-  ['core', 'reporter.ts', 'suggestions.ts', 'kubelab-version.ts', 'this-command.ts'],
+  ['core', 'disk-errors.ts', 'reporter.ts', 'suggestions.ts', 'kubelab-version.ts', 'this-command.ts'],
   ['archive-file.ts', 'output.ts', 'replace-file.ts', 'user-folders.ts', 'yaml-file.ts'],
   ['command.ts', 'terminal.ts', 'demo', 'doctor', 'join', 'kubeconfig'],
   ['cluster', 'completion', 'kubectl'],
@@ -151,6 +152,17 @@ suite('tidy', () => {
       lines.length <= MODE_TESTS_MAX,
       `use a capability from describeLab() instead:\n${lines.join('\n')}`,
     );
+  });
+
+  test('a discarded error is named or explained (see "Handling errors" in CONTRIBUTING.md)', () => {
+    assert.deepEqual(bareDiscards(everything), []);
+  });
+
+  test('recursive deletes use removeTree, or rm --one-file-system in a shell', () => {
+    const scripts = globSync('packages/*/src/**/*.sh', { cwd: ROOT }).map((path) =>
+      sourceFile(path, readFileSync(join(ROOT, path), 'utf8')),
+    );
+    assert.deepEqual(bareRecursiveDeletes([...everything, ...scripts]), []);
   });
 
   test('the spread operator is never applied directly to an array or object literal', () => {
