@@ -37,3 +37,17 @@ test('the status counts a terminating pod until it has terminated', () => {
   assert.deepEqual(counts('Running'), [1, 1]);
   assert.deepEqual(counts('Failed'), [0, 0]);
 });
+
+test('a DaemonSet is checked again when a surge pod has been ready for minReadySeconds', () => {
+  const readyAt = (name: string, ms: number): CachedPod => {
+    const time = new Date(ms).toISOString();
+    return {
+      metadata: { ...meta(name), creationTimestamp: time },
+      spec: { containers: [], nodeName: 'n0' },
+      status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: time }] },
+    };
+  };
+  const slow = { ...set({}), spec: { ...set({}).spec, minReadySeconds: 5 } };
+  const pods = [readyAt('old', 1000), readyAt('new', 60_000)];
+  assert.equal(daemonStatus(slow, nodes, pods, 'hash', 61_000).nextCheckMs, 4000);
+});

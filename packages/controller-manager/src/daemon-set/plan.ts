@@ -268,7 +268,7 @@ export function daemonStatus(
 ): { readonly status: DaemonSetStatus; readonly nextCheckMs?: number } {
   const byNode = podsByNode(pods);
   const counts = { desired: 0, current: 0, misscheduled: 0, ready: 0, updated: 0, available: 0 };
-  let nextCheckMs = Number.POSITIVE_INFINITY;
+  const waitMsOf = (pod: CachedPod) => msUntilAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs);
   for (const node of nodes) {
     // The oldest scheduled pod represents the node, even while it is terminating.
     const daemons = (byNode.get(node.metadata.name) ?? []).toSorted(byCreation);
@@ -283,10 +283,10 @@ export function daemonStatus(
     if (pod.metadata.labels?.[REVISION_HASH] === hash) counts.updated++;
     if (!isPodReady(pod)) continue;
     counts.ready++;
-    const waitMs = msUntilAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs);
-    if (waitMs === 0) counts.available++;
-    else if (waitMs !== undefined) nextCheckMs = Math.min(nextCheckMs, waitMs);
+    if (waitMsOf(pod) === 0) counts.available++;
   }
+  // Surge pods count here too, because no event tells the rollout when one of them becomes available.
+  const nextCheckMs = pods.reduce((ms, pod) => Math.min(ms, waitMsOf(pod) || ms), Number.POSITIVE_INFINITY);
   const unavailable = counts.desired - counts.available;
   const status: DaemonSetStatus = {
     observedGeneration: set.metadata.generation ?? 0,
