@@ -328,6 +328,30 @@ test("NL-4 a short outage does not extend a node's grace period, but consistentl
   assert.deepEqual(graces(), [15_000, graceMs, graceMs]);
 });
 
+test('NL-4 a brief stall of the lab while a node is down does not extend its next grace period', () => {
+  const heartbeats = new NodeHeartbeats({ graceMs: 3_500, startupGraceMs: 30_000, nowMs: 0 });
+  // No heartbeat arrives at 8 s, and node-1 is down from 4 s to 12 s.
+  for (const second of [1, 2, 3, 4, 5, 6, 7, 9, 10, 11, 12, 13]) {
+    heartbeats.recordContact(second * 1000 - 500);
+    for (const node of ['node-1', 'node-2', 'node-3'])
+      if (node !== 'node-1' || second <= 4 || second >= 12) heartbeats.record(node, second * 1000, true);
+  }
+  assert.equal(heartbeats.graceMs('node-1', 13_000), heartbeats.graceMs('node-2', 13_000));
+});
+
+test('NL-4 one slow request does not postpone the next check of a dead node', async (t) => {
+  const { client, clock, live, stop } = await start(['node-1', 'node-2']);
+  t.after(stop);
+  await live(3_000, 'node-1', 'node-2');
+  let count = 0;
+  client.intercept(async ({ verb, resource }) => {
+    if (verb === 'list' && resource === 'leases' && count++ === 0) await clock.sleep(900);
+    return undefined;
+  });
+  await live(10_000, 'node-1');
+  assert.equal(isTainted(client, 'node-2'), true);
+});
+
 test('no pods are evicted when all nodes are unreachable', async (t) => {
   const { client, live, stop } = await start(['node-1', 'node-2']);
   t.after(stop);

@@ -163,7 +163,9 @@ export function nodeLifecycleController(
    * based on fresh data.
    */
   function msUntilNextCheck(leftMs: number, isSuspect: boolean): number {
-    return Math.ceil(isSuspect ? Math.min(leftMs, checkIntervalMs) : leftMs - heartbeats.contactGapMs);
+    if (isSuspect) return Math.ceil(Math.min(leftMs, checkIntervalMs));
+    // Do not wait for the end of an extended grace period, because it shrinks again when the slowness is over.
+    return Math.ceil(Math.min(leftMs, flags['node-monitor-grace-period']) - heartbeats.contactGapMs);
   }
 
   /**

@@ -87,13 +87,24 @@ export class NodeHeartbeats {
     // caused by slowness still count, and can be told apart: a slow node is late every time, and on a slow machine the other nodes are late
     // too.
     const wasOnlyOneDown =
-      pauseMs > graceMs && known.lastPauseMs <= graceMs / 2 && this.msSinceOutage(nowMs) >= pauseMs;
+      known.lastPauseMs <= graceMs / 2 &&
+      ((pauseMs > graceMs && this.msSinceOutage(nowMs) >= pauseMs) ||
+        (pauseMs > this.#graceMs && this.#areOthersOnTime(known, nowMs)));
     if (!isFirst && !wasOnlyOneDown && pauseMs <= PAUSES_PER_GRACE * graceMs)
       known.pauses.add(pauseMs, nowMs);
     known.lastMs = nowMs;
     known.lastPauseMs = isFirst ? 0 : pauseMs;
     known.isKnownAlive = true;
     return isFirst;
+  }
+
+  /** Whether most other nodes have recently stayed within the configured grace period, despite brief stalls. */
+  #areOthersOnTime(late: NodeRecord, nowMs: number): boolean {
+    const others = [...this.#nodes.values()].filter((node) => node !== late && node.isKnownAlive);
+    const onTime = others.filter(
+      ({ lastMs, pauses }) => Math.max(nowMs - lastMs, pauses.longestMs(nowMs)) <= this.#graceMs,
+    );
+    return onTime.length > others.length / 2;
   }
 
   /** Records that this process is in contact with the API server. Called whenever a Lease changes or the API server responds. */
