@@ -129,7 +129,7 @@ export const SCENARIO_BUGS: readonly (PlantedBug & { readonly title: string })[]
   {
     name: 'a membership change that finishes early crashes the process',
     file: 'etcd-lite/src/shell/membership/member-changes.ts',
-    from: 'applied.promise.catch(() => undefined);',
+    from: "applied.promise.catch(harmless('the promise is awaited below'));",
     to: '',
     title: 'delays a membership change',
   },

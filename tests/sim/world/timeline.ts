@@ -67,7 +67,7 @@ export class Timeline {
     this.#insert(scheduled);
     return {
       cancel: () => {
-        const at = this.#queue.indexOf(scheduled);
+        const at = this.#queue.lastIndexOf(scheduled);
         if (at >= 0) this.#queue.splice(at, 1);
       },
     };
@@ -75,6 +75,32 @@ export class Timeline {
 
   /** Executes the next event. Returns undefined if no event is left, or if the event's process has exited or is paused. */
   async next(): Promise<Happening | undefined> {
+    const happening = this.#execute();
+    if (happening === undefined) return undefined;
+    await new Promise<void>((resolve) => void realSetImmediate(resolve));
+    this.current = undefined;
+    return happening;
+  }
+
+  /**
+   * Executes events until `isDone` returns true. This is faster than `next`, because many events share one
+   * iteration of the event loop. Node.js still settles promises between two immediates.
+   */
+  async runUntil(isDone: () => boolean, onError: (error: unknown) => void): Promise<void> {
+    const step = () => {
+      try {
+        if (!isDone()) this.#execute();
+      } catch (error) {
+        onError(error);
+      }
+    };
+    while (!isDone()) {
+      for (let count = 0; count < EVENTS_PER_ITERATION; count++) realSetImmediate(step);
+      await new Promise<void>((resolve) => void realSetImmediate(resolve));
+    }
+  }
+
+  #execute(): Happening | undefined {
     const scheduled = this.#queue.pop();
     if (scheduled === undefined) return undefined;
     this.#nowMs = Math.max(this.#nowMs, scheduled.dueMs);
@@ -87,8 +113,6 @@ export class Timeline {
     }
     this.current = run;
     scheduled.fn();
-    await new Promise<void>((resolve) => void realSetImmediate(resolve));
-    this.current = undefined;
     return { event: scheduled.event, note: scheduled.note, node: run?.node ?? '' };
   }
 
@@ -115,6 +139,7 @@ export class Timeline {
   }
 }
 
+const EVENTS_PER_ITERATION = 256;
 const EPOCH_MS = Date.UTC(2026, 0, 1);
 
 function isLater(a: Scheduled | undefined, b: Scheduled): boolean {

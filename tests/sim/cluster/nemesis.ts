@@ -1,0 +1,179 @@
+import { Lease, Node } from '@kubelab/api';
+import { isPeriodic, type State } from './state.ts';
+import type { User } from './user.ts';
+import type { Cluster } from './world/cluster.ts';
+import { type Commit, STORE_WATCH } from './world/etcd.ts';
+import type { Process } from './world/process.ts';
+import type { World } from './world/world.ts';
+
+const CONTROLLED = ['replicasets', 'deployments', 'statefulsets', 'daemonsets', 'jobs', 'endpointslices'];
+const STORAGE = ['persistentvolumeclaims', 'persistentvolumes'];
+
+/** Injects one fault, and resolves when it is over. It calls `tell` if it found something to break. */
+type Fault = (tell: (target: string, forMs?: number) => void) => Promise<void>;
+
+/** Returns a function that injects a random fault. Each seed uses only some types, so that they repeat more often. */
+export function nemesis(world: World, cluster: Cluster, state: State, user: User) {
+  const { api, apiservers, clocks, etcd, network, nodes, processes } = cluster;
+  const named = (name?: string) => processes.find((one) => one.name === name);
+  const leader = (lease: string) =>
+    named(state.named(Lease, lease)?.spec.holderIdentity) ?? world.pick(processes);
+  const anyClient = () =>
+    world.chance(0.5)
+      ? leader('kube-controller-manager')
+      : world.pick([leader('kube-scheduler'), world.pick(nodes).kubelet]);
+  const anyProcess = () => (world.chance(0.6) ? anyClient() : world.pick([...apiservers, ...processes]));
+  /** Half of these durations are longer than the Lease of a leader. */
+  const aroundLease = () => world.between(0.05, 2) * clocks.leaderElection.lease * 1000;
+  /** Most outages make the node NotReady, and some last until its pods are evicted. */
+  const outage = () =>
+    world.between(0.2, 3) * clocks.nodeMonitorGraceMs +
+    (world.chance(0.3) ? clocks.unreachableToleration * 1000 : 0);
+  const durationFor = ({ name }: Process) => (name.startsWith('node-') ? outage() : aroundLease());
+
+  async function restart(process: Process): Promise<void> {
+    await world.sleep(world.pick([100, 1000, aroundLease()]));
+    if (nodes.find(({ kubelet }) => kubelet === process)?.isOn !== false) process.start();
+  }
+
+  /** Calls `strike` when etcd commits one of the next writes, before anybody has learned of that write. */
+  async function atWrite(strike: (commit: Commit) => Promise<void> | void): Promise<void> {
+    let left = world.random.int(world.pick([4, 12, 30]));
+    let struck: Promise<void> | void = undefined;
+    const listener = (commit: Commit) => {
+      if (commit.caller !== undefined && !isPeriodic(commit) && left-- === 0) struck = strike(commit);
+    };
+    etcd.listeners.add(listener);
+    await world.sleep(4000);
+    etcd.listeners.delete(listener);
+    await Promise.resolve(struck);
+  }
+
+  const pause = ({ run }: Pick<Process, 'run'>, ms: number) => {
+    if (run !== undefined) run.pausedUntilMs = Math.max(run.pausedUntilMs, world.nowMs + ms);
+    return world.sleep(ms);
+  };
+
+  const delayWatch =
+    (expires: boolean): Fault =>
+    async (tell) => {
+      const { name } = anyClient();
+      const others = name.startsWith('node-')
+        ? ['pods']
+        : name.startsWith('scheduler')
+          ? STORAGE
+          : [...STORAGE, ...CONTROLLED];
+      const used = others.filter((plural) =>
+        state.byUid.values().some(({ kind }) => `${kind?.toLowerCase()}s` === plural),
+      );
+      const resource = world.pick(['pods', 'pods', 'nodes', ...used]);
+      const ms = world.between(100, 8000);
+      tell(`${resource} in ${name}`, ms);
+      network.block(resource, name, ms);
+      await world.sleep(ms - 20);
+      for (const connection of api.connections)
+        if (expires && connection.client.node === name) connection.expire(resource);
+    };
+
+  const faults: Record<string, Fault> = {
+    'crash after a write': (tell) =>
+      atWrite(async ({ caller, server }) => {
+        const process = (world.chance(0.75) ? named(caller?.client) : undefined) ?? named(server);
+        if (process === undefined) return;
+        tell(process.name);
+        process.kill();
+        await restart(process);
+      }),
+    'pause after a write': (tell) =>
+      atWrite(async ({ caller }) => {
+        const process = named(caller?.client) ?? anyProcess();
+        const ms = durationFor(process);
+        tell(process.name, ms);
+        await pause(process, ms);
+      }),
+    'lost response': (tell) =>
+      atWrite(({ caller }) => {
+        if (caller === undefined) return;
+        tell(caller.client);
+        caller.losesResponse = true;
+        if (world.chance(0.5)) caller.connection.reset();
+      }),
+    'lost response from etcd': (tell) =>
+      atWrite((commit) => {
+        tell(commit.server);
+        commit.losesResponse = true;
+      }),
+    'late watch': delayWatch(false),
+    'expired watch': delayWatch(true),
+    async 'late etcd watch'(tell) {
+      const [{ name }, ms] = [world.pick(apiservers), world.between(100, 6000)];
+      const isCompacted = world.chance(0.2);
+      tell(isCompacted ? `${name}, after a compaction` : name, ms);
+      network.block(STORE_WATCH, name, ms);
+      if (isCompacted) etcd.memory.breakWatches();
+      await world.sleep(ms);
+    },
+    async pause(tell) {
+      const process = anyProcess();
+      const ms = durationFor(process);
+      tell(process.name, ms);
+      await pause(process, ms);
+    },
+    async partition(tell) {
+      const process = anyProcess();
+      const { name } = process;
+      const servers = (world.chance(0.7) ? apiservers : [world.pick(apiservers)]).map((one) => one.name);
+      const others = apiservers.includes(process) ? ['etcd'] : servers;
+      const [ms, isOneWay] = [durationFor(process), world.chance(0.3)];
+      tell(`${name} ${isOneWay ? 'does not hear' : 'is cut off from'} ${others.join(' and ')}`, ms);
+      for (const other of others) {
+        network.block(other, name, ms);
+        if (!isOneWay) network.block(name, other, ms);
+      }
+      await world.sleep(ms);
+    },
+    async restart(tell) {
+      const process = anyProcess();
+      tell(process.name);
+      // Stopping a kubelet gracefully would shut its node down.
+      if (process.name.startsWith('node-')) process.kill();
+      else await process.stop();
+      await restart(process);
+    },
+    async 'hung runtime'(tell) {
+      const [node, ms] = [world.pick(nodes), world.chance(0.1) ? world.between(20_000, 60_000) : outage()];
+      tell(node.name, ms);
+      await pause({ run: node.engine }, ms);
+    },
+    async 'node dies'(tell) {
+      const [node, ms] = [world.pick(nodes), outage()];
+      if (!node.isOn) return;
+      tell(node.name, ms);
+      await node.powerOff(world.chance(0.3));
+      await world.sleep(ms / 2);
+      const object = state.named(Node, node.name);
+      if (object !== undefined && !node.isOn && world.chance(0.15))
+        while (state.byUid.has(object.metadata.uid) && !(await user.deleteNode(object)))
+          await world.sleep(1000);
+      await world.sleep(ms / 2);
+      node.powerOn();
+    },
+    async 'node shuts down'(tell) {
+      const [node, ms] = [world.pick(nodes), outage()];
+      if (node.kubelet.run === undefined) return;
+      tell(node.name, ms);
+      await node.kubelet.stop();
+      if (!node.isOn) return;
+      await node.powerOff();
+      await world.sleep(ms);
+      node.powerOn();
+    },
+  };
+  const chosen = Array.from({ length: 6 }, () => world.pick(Object.entries(faults)));
+  return (): Promise<void> => {
+    const [name, inject] = world.pick(chosen);
+    return inject((target, ms) =>
+      world.announce('FAULT', name, ms === undefined ? target : `${target} for ${(ms / 1000).toFixed(1)} s`),
+    );
+  };
+}

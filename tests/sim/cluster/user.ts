@@ -1,0 +1,226 @@
+import {
+  CronJob,
+  DaemonSet,
+  Deployment,
+  isStatus,
+  Job,
+  type KubeObject,
+  Namespace,
+  Node,
+  PersistentVolume,
+  Pod,
+  ResourceQuota,
+  type ResourceType,
+  Service,
+  StatefulSet,
+  StorageClass,
+} from '@kubelab/api';
+import { type KubeClient, TransportError } from '@kubelab/client';
+import { must } from '@kubelab/component-base';
+import { HOLLOW, type Manifest, NAMESPACE, quota, service, WORKLOADS } from './manifests.ts';
+import { nameOf, type State } from './state.ts';
+import type { Cluster } from './world/cluster.ts';
+import type { World } from './world/world.ts';
+
+/** Annotations with which a rollout never finishes, until the user removes them. */
+const BROKEN = { [`${HOLLOW}pull-error`]: 'not found', [`${HOLLOW}oom-after-seconds`]: '1' };
+
+/** An administrator who changes workloads through the API. The checks never assume that a request succeeded. */
+export class User {
+  readonly #world: World;
+  readonly #cluster: Cluster;
+  readonly #state: State;
+  readonly #manifests: Manifest[];
+  #version = 1;
+
+  constructor(world: World, cluster: Cluster, state: State) {
+    this.#world = world;
+    this.#cluster = cluster;
+    this.#state = state;
+    const choices = [...Object.keys(WORKLOADS), 'Deployment', 'StatefulSet', 'Job'];
+    const kinds = new Set([world.pick(choices), world.pick(choices), world.pick(choices)]);
+    const late = {
+      metadata: { name: 'manual-late' },
+      provisioner: 'kubernetes.io/no-provisioner',
+      volumeBindingMode: 'WaitForFirstConsumer',
+    };
+    this.#manifests = [
+      { type: Namespace, object: { metadata: { name: NAMESPACE } } },
+      { type: StorageClass, object: late },
+      ...(world.chance(0.25) ? [quota(world)] : []),
+      ...[...kinds].flatMap((kind) => must(WORKLOADS[kind])(world)),
+    ];
+  }
+
+  /** Creates the objects that are missing. */
+  async apply(): Promise<void> {
+    for (const { type, object } of this.#manifests)
+      if (this.#state.named(type, object.metadata.name) === undefined)
+        await this.#send(`create ${type.kind}`, object.metadata.name ?? '', (client) =>
+          client.create(type, object),
+        );
+  }
+
+  /** Makes one random change. */
+  async act(): Promise<void> {
+    const world = this.#world;
+    const on = (types: ResourceType[], act: (type: ResourceType, object: KubeObject) => Promise<unknown>) => {
+      const found = types.flatMap((type) =>
+        this.#state.all(type, NAMESPACE).map((one) => () => act(type, one)),
+      );
+      return found.length === 0 ? () => this.apply() : world.pick(found);
+    };
+    const scale = on([Deployment, StatefulSet], (type, object) =>
+      this.#patch('scale', type, object, { replicas: world.random.int(4) }),
+    );
+    const rollOut = on([Deployment, StatefulSet, DaemonSet], (type, object) => {
+      // A StatefulSet does not recover from a broken revision by itself, in Kubernetes either.
+      const broken = type !== StatefulSet && world.chance(0.3) ? [world.pick(Object.entries(BROKEN))] : [];
+      const annotations = { version: String(++this.#version), ...Object.fromEntries(broken) };
+      return this.#patch('roll out', type, object, { template: { metadata: { annotations } } });
+    });
+    const deletePod = on([Pod], (type, pod) =>
+      world.chance(0.2)
+        ? this.#delete('force-delete a pod', type, pod, { gracePeriodSeconds: 0 })
+        : this.#delete('delete a pod', type, pod),
+    );
+    const remove = on([Deployment, StatefulSet, DaemonSet, Job, CronJob, Service], async (type, object) => {
+      const orphans = [Deployment, StatefulSet, DaemonSet].some(({ kind }) => kind === type.kind)
+        ? ['Orphan']
+        : [];
+      const propagationPolicy = world.pick(['Background', 'Foreground', ...orphans]);
+      await this.#delete('delete a workload', type, object, { propagationPolicy });
+      await world.sleep(world.pick([0, 50, 3000]));
+      if (world.chance(0.7)) await this.apply();
+    });
+    const rare = world.pick([() => this.#deleteNamespace(), () => this.apply()]);
+    await world.pick([
+      scale,
+      scale,
+      rollOut,
+      rollOut,
+      deletePod,
+      deletePod,
+      remove,
+      remove,
+      rare,
+      () => this.#drain(),
+      () => this.#changeServices(),
+    ])();
+  }
+
+  /** Undoes whatever would rightly keep the cluster from becoming healthy and idle. */
+  async unblock(): Promise<void> {
+    const state = this.#state;
+    for (const node of state.all(Node))
+      if (node.spec.unschedulable === true)
+        await this.#patch('uncordon', Node, node, { unschedulable: null });
+    for (const job of state.all(CronJob))
+      if (job.spec.suspend !== true) await this.#patch('suspend', CronJob, job, { suspend: true });
+    for (const limits of state.all(ResourceQuota))
+      if (limits.spec?.hard?.['pods'] !== '50')
+        await this.#patch('raise the quota', ResourceQuota, limits, { hard: { pods: '50' } });
+    for (const volume of state.all(PersistentVolume))
+      if (volume.status?.phase === 'Released' && volume.spec?.persistentVolumeReclaimPolicy === 'Retain') {
+        // The test makes sure that a late request does not take the volume from its next claim.
+        const patch = [
+          { op: 'test', path: '/spec/claimRef/uid', value: volume.spec.claimRef?.uid },
+          { op: 'remove', path: '/spec/claimRef' },
+        ];
+        if (volume.spec.claimRef !== undefined)
+          await this.#send('reuse a volume', nameOf(volume), (client) =>
+            client.patch(PersistentVolume, volume.metadata, patch, { type: 'json' }),
+          );
+      }
+    const isBroken = (metadata?: { annotations?: object | undefined }) =>
+      Object.keys(BROKEN).some((key) => key in (metadata?.annotations ?? {}));
+    const annotations = Object.fromEntries(Object.keys(BROKEN).map((key) => [key, null]));
+    for (const type of [Deployment, DaemonSet] as ResourceType<Deployment | DaemonSet>[])
+      for (const object of state.all(type))
+        if (isBroken(object.spec.template.metadata))
+          await this.#patch('fix a rollout', type, object, { template: { metadata: { annotations } } });
+    // A broken pod may have been orphaned. Recreating its workload lets that adopt and replace it.
+    if (state.all(Pod).some(({ metadata, spec }) => spec.restartPolicy === 'Always' && isBroken(metadata)))
+      await this.apply();
+  }
+
+  deleteNode(node: Node): Promise<boolean> {
+    return this.#delete('delete a dead node', Node, node, { preconditions: { uid: node.metadata.uid } });
+  }
+
+  async #deleteNamespace(): Promise<void> {
+    const namespace = this.#state.named(Namespace, NAMESPACE);
+    if (namespace !== undefined) await this.#delete('delete the namespace', Namespace, namespace);
+  }
+
+  /** Like `kubectl drain --ignore-daemonsets --timeout`. */
+  async #drain(): Promise<void> {
+    const node = this.#state.named(Node, this.#world.pick(this.#cluster.nodes).name);
+    if (node === undefined) return;
+    await this.#patch('drain', Node, node, { unschedulable: true });
+    const pods = this.#state
+      .all(Pod, NAMESPACE)
+      .filter(
+        ({ spec, metadata }) => spec.nodeName === node.metadata.name && metadata.labels?.['app'] !== 'agent',
+      );
+    const evict = async (pod: Pod) => {
+      const { name, namespace } = pod.metadata;
+      const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } };
+      for (let tries = 0; tries < 2 && this.#state.byUid.has(pod.metadata.uid); tries++) {
+        if (
+          await this.#send('evict', nameOf(pod), (client) =>
+            client.createSubresource(Pod, pod.metadata, 'eviction', eviction),
+          )
+        )
+          return;
+        await this.#world.sleep(2000);
+      }
+    };
+    await Promise.all(pods.map(evict));
+  }
+
+  /** Creates or changes several Services at once, so that the API servers compete for addresses and ports. */
+  async #changeServices(): Promise<void> {
+    const world = this.#world;
+    const change = (name: string) => {
+      const existing = this.#state.named(Service, name);
+      if (existing !== undefined)
+        return this.#patch('change a Service', Service, existing, {
+          type: existing.spec.type === 'NodePort' ? 'ClusterIP' : 'NodePort',
+        });
+      const { type, object } = service(world, name, world.pick(['db', 'agent', 'task', 'nothing']));
+      return this.#send('create Service', name, (client) => client.create(type, object));
+    };
+    await Promise.all(['one', 'two', 'three'].map(change));
+  }
+
+  #patch(action: string, type: ResourceType, object: KubeObject, spec: object): Promise<boolean> {
+    return this.#send(action, `${nameOf(object)} ${JSON.stringify(spec)}`, (client) =>
+      client.patch(type, object.metadata, { spec }, { type: 'merge' }),
+    );
+  }
+
+  #delete(action: string, type: ResourceType, object: KubeObject, options = {}): Promise<boolean> {
+    return this.#send(action, `${nameOf(object)} ${JSON.stringify(options)}`, (client) =>
+      client.delete(type, object.metadata, options),
+    );
+  }
+
+  /** Returns whether the request succeeded. An invalid manifest is a bug in the simulation, and fails the run. */
+  async #send(
+    action: string,
+    detail: string,
+    request: (client: KubeClient) => Promise<unknown>,
+  ): Promise<boolean> {
+    this.#world.announce('USER', action, detail);
+    try {
+      await request(this.#world.pick(this.#cluster.clients));
+      return true;
+    } catch (error) {
+      if (!isStatus(error) && !(error instanceof TransportError)) throw error;
+      this.#world.note('USER', `failed to ${action}: ${error.message}`);
+      if (action !== 'reuse a volume' && isStatus(error, 'Invalid', 'BadRequest')) throw error;
+      return false;
+    }
+  }
+}
