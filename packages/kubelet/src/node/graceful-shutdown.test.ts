@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { getCondition, Node, Pod } from '@kubelab/api';
 import { realClock, silentLogger } from '@kubelab/component-base';
+import { eventually } from '@kubelab/component-base/testing';
 import type { PodObject } from '../core/types.ts';
 import { PodWorkers } from '../pods/pod-workers.ts';
+import { NODE_NAME, startTestKubelet, testPod } from '../testing/test-kubelet.ts';
 import { endPods } from './graceful-shutdown.ts';
 
 function pod(name: string, priority: number, terminationGracePeriodSeconds = 30): PodObject {
@@ -21,4 +24,19 @@ test('on graceful node shutdown, critical pods terminate last, and grace periods
   const options = { clock: realClock, log: silentLogger, workers };
   await endPods(options, { totalMs: 15_000, criticalMs: 5000 });
   assert.deepEqual(ended, ['web 10', 'quick 1', 'critical 5']);
+});
+
+test('a node that shuts down is NotReady while its pods terminate, so that it gets no replacements', async (t) => {
+  const { client, kubelet, runtime, stop } = await startTestKubelet();
+  t.after(stop);
+  await client.create(Pod, testPod('web'));
+  await eventually('the pod runs', () => client.find(Pod, 'default/web')?.status?.phase === 'Running');
+  const mayStop = Promise.withResolvers<void>();
+  const stopContainer = runtime.stopContainer.bind(runtime);
+  t.mock.method(runtime, 'stopContainer', (id: string) => mayStop.promise.then(() => stopContainer(id, 0)));
+  const shutdown = kubelet.shutDown({ totalMs: 60_000, criticalMs: 0 });
+  const ready = () => getCondition(client.find(Node, NODE_NAME)?.status?.conditions, 'Ready');
+  await eventually('the node is NotReady', () => ready()?.status === 'False').finally(mayStop.resolve);
+  assert.match(ready()?.message ?? '', /node is shutting down/);
+  await shutdown;
 });

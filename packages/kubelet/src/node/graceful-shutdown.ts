@@ -21,6 +21,8 @@ export interface ShutdownPeriods {
 }
 
 const POLL_MS = 100;
+/** The taint that `kubelab stop` adds before it shuts a node down. */
+const STOPPING_TAINT = 'kubelab.dev/stopping';
 
 /** How long the node waits for its pods' final statuses to be written before it shuts down. */
 const STATUS_MS = 2000;
@@ -44,8 +46,11 @@ export async function shutDown(deps: ShutdownDeps, periods: ShutdownPeriods): Pr
   const { clock, reporter, statuses, workers } = deps;
   workers.isClosed = true;
   const before = workers.admitted();
+  // As in upstream, become NotReady first. Otherwise the scheduler sends replacement pods here, which are
+  // rejected and replaced in a loop. A node that is already tainted stays Ready, so that its DNS server is used.
+  if (reporter.node?.spec?.taints?.some(({ key }) => key === STOPPING_TAINT) !== true)
+    reporter.update({ isShuttingDown: true });
   await endPods(deps, periods);
-  // Report the shutdown only after the pods have terminated. If the Node became NotReady earlier, controllers would start evicting them.
   reporter.update({ isShuttingDown: true });
   // The wait has a timeout, because the API server may be down, for example if it was one of this node's static pods.
   const written = Promise.all(before.map(({ metadata }) => statuses.flush(metadata.uid)));
