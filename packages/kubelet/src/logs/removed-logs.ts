@@ -32,11 +32,8 @@ interface Store extends RemovedLogsOptions {
  * Returns the log folder (`/var/log`) and the folder for the logs of removed pods (`/var/log/removed-pods`). The second folder has the same
  * layout as `/var/log/pods`.
  */
-export function logPlaces(
-  flags: KubeletFlags,
-  isHollow = false,
-): { readonly folder: string; readonly removedPods: string } {
-  const folder = isHollow ? join(flags['root-dir'], 'log') : dirname(flags['pod-logs-dir']);
+export function logPlaces(flags: KubeletFlags): { readonly folder: string; readonly removedPods: string } {
+  const folder = dirname(flags['pod-logs-dir']);
   return { folder, removedPods: join(folder, 'removed-pods') };
 }
 

@@ -21,7 +21,6 @@ export async function servePort(
 ): Promise<void> {
   const { clock, facts, fatal, flags, log, onStop, signal } = context;
   const { nodeName, size } = facts;
-  const { isHollow } = context.runtime;
   const requests = new Tally(
     'kubelet_http_requests_total',
     'Number of the http requests received since the server started',
@@ -49,8 +48,8 @@ export async function servePort(
       requests,
       checks: { log: () => log.isDropping?.() !== true, syncloop: () => pods.isRuntimeUp },
       configuration: kubeletConfiguration(flags, facts.quantities.capacity),
-      // A hollow node has no journal or /var/log of its own, and must not serve those of the machine.
-      nodeLogs: { ...logPlaces(flags, isHollow), hasJournal: !isHollow && existsSync(JOURNAL_SOCKET) },
+      // A hollow node has no journal of its own, and must not serve that of the machine.
+      nodeLogs: { ...logPlaces(flags), hasJournal: !context.runtime.isHollow && existsSync(JOURNAL_SOCKET) },
       certFile: flags['tls-cert-file'] ?? issued,
       keyFile: flags['tls-private-key-file'] ?? issued,
       authorizer: new Authorizer({ ...context, nodeName }),
