@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { LabFolder } from './folder.ts';
+import { LabFolder, labHome } from './folder.ts';
 
 test('reports an invalid state file as damaged', async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-folder-'));
@@ -31,4 +31,22 @@ test('concurrent changes of the state are all kept, and an unfinished write does
   for (const draft of ['lab.json.new', `processes.json.${crypto.randomUUID()}.new`, 'notes.json.new'])
     await writeFile(join(folder.path, draft), '');
   assert.deepEqual(await folder.remove(), ['notes.json.new']);
+});
+
+test('KUBELAB_HOME is made absolute, and an empty one means the default', () => {
+  assert.equal(labHome({ KUBELAB_HOME: 'labs' }), join(process.cwd(), 'labs'));
+  assert.equal(labHome({ KUBELAB_HOME: '' }), labHome({}));
+});
+
+test('a home that cannot work is rejected with the reason', async () => {
+  const check = (home: string) => new LabFolder('one', join(tmpdir(), home)).requireOwn();
+  const homes = {
+    comma: 'a,b',
+    colon: 'a:b',
+    backslash: 'a\\b',
+    control: 'a\nb',
+    '512 bytes': 'é/'.repeat(171),
+  };
+  for (const [reason, home] of Object.entries(homes)) await assert.rejects(check(home), new RegExp(reason));
+  await check(`it's "é" $HOME`);
 });

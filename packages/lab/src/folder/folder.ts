@@ -35,6 +35,11 @@ const SOCKET_PATH_MAX = 100;
 /** The lab's name becomes part of host names, cgroups and interfaces. */
 const LAB_NAME = /^[a-z]([a-z0-9-]{0,20}[a-z0-9])?$/;
 
+/** Half of the limit for a path on macOS. The rest is needed for the files of pods. */
+const HOME_BYTES_MAX = 512;
+/** Commas and colons separate paths in flags, mount options and `$KUBECONFIG`. tar interprets backslashes. */
+const UNUSABLE = { 'a comma': /,/, 'a colon': /:/, 'a backslash': /\\/, 'a control character': /\p{Cc}/u };
+
 /** The state of a lab that is kept between commands. */
 export interface LabState {
   readonly version: 1;
@@ -88,9 +93,11 @@ export class LabFolder {
     return join(this.path, 'data', member);
   }
 
-  /** Throws if the folder exists and is not a lab, because its files would be mistaken for the lab's. */
+  /** Throws if a new lab cannot use this path, or if the folder has files that would be mistaken for the lab's. */
   async requireOwn(): Promise<void> {
-    if (!pathExists(this.path) || (await this.isLab())) return;
+    if (await this.isLab()) return;
+    requireUsableHome(dirname(this.path));
+    if (!pathExists(this.path)) return;
     if (
       pathExists(this.kubeconfig) &&
       this.name === COMPOSE_LAB &&
@@ -217,6 +224,18 @@ function parseState(text: string): LabState | undefined {
 
 export function labHome(env: NodeJS.ProcessEnv = process.env): string {
   return resolve(env.KUBELAB_HOME || join(homedir(), '.kubelab'));
+}
+
+function requireUsableHome(home: string): void {
+  const problem =
+    Buffer.byteLength(home) > HOME_BYTES_MAX
+      ? `more than ${HOME_BYTES_MAX} bytes`
+      : Object.entries(UNUSABLE).find(([, pattern]) => pattern.test(home))?.[0];
+  if (problem === undefined) return;
+  throw new UsageError(
+    `cannot create a lab in ${JSON.stringify(home)}, because the path contains ${problem}`,
+    'set KUBELAB_HOME (TMPDIR for createLab and crashtest) to another folder',
+  );
 }
 
 function hasState(folder: string): boolean {
