@@ -136,9 +136,10 @@ function fail(args: readonly unknown[], usePromises: unknown, syscall: string, p
   return void setImmediate(() => request.oncomplete(error));
 }
 
-// `runWithDiskFault` preloads this module with the fault in its URL, which child processes do not inherit.
-const preloaded = new URL(import.meta.url).searchParams.get('fault');
-if (preloaded !== null) {
+// `runWithDiskFault` preloads this module into a process. Its children get no faults.
+const preloaded = process.env.KUBELAB_TEST_DISK_FAULT;
+if (preloaded !== undefined) {
+  delete process.env.KUBELAB_TEST_DISK_FAULT;
   const fault = JSON.parse(preloaded) as DiskFault & { readonly log: string };
   injectDiskFault(fault, (call) => writeFileSync(fault.log, `${call}\n`, { flag: 'a' }));
 }

@@ -81,11 +81,10 @@ export async function runWithDiskFault(run: Operation, fault: DiskFault): Promis
   await using scratch = await mkdtempDisposable(join(tmpdir(), 'kubelab-calls-'));
   const log = join(scratch.path, 'calls');
   await writeFile(log, '');
-  const preload = new URL('./disk-faults.ts', import.meta.url);
-  preload.searchParams.set('fault', JSON.stringify({ ...fault, log }));
-  const args = ['--no-warnings', '--import', preload.href, ...run.args];
+  const env = { ...(run.env ?? process.env), KUBELAB_TEST_DISK_FAULT: JSON.stringify({ ...fault, log }) };
+  const args = ['--no-warnings', '--import', import.meta.resolve('./disk-faults.ts'), ...run.args];
   const result = await new Promise<Omit<DiskOutcome, 'calls'>>((resolve) => {
-    execFile(process.execPath, args, { env: run.env, timeout: PROCESS_MS }, (error, stdout, stderr) => {
+    execFile(process.execPath, args, { env, timeout: PROCESS_MS }, (error, stdout, stderr) => {
       const failure = error?.signal === 'SIGKILL' ? 'killed' : 'failed';
       resolve({ ended: error === null ? 'done' : failure, output: stdout + stderr });
     });
