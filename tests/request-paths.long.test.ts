@@ -13,6 +13,7 @@ import {
   balancerIp,
   gateway,
   ingress,
+  losesSyns,
   nodeIps,
   policy,
   predict,
@@ -191,7 +192,7 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
     ]);
     const { next } = await answers(
       { ...shared, to: 'half.half' },
-      /^Some connections fail at the Socket step/,
+      /^Some connection attempts fail at the Socket step/,
     );
     assert.doesNotMatch(must(next), /patch/, 'a new targetPort would break the other endpoint');
     const request = { to: 'http://half.test', via: nodes[0] };
@@ -282,7 +283,7 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
         // Whether an ipBlock admits an outside client depends on an address that `why` is not told. Any other unknown is a failure.
         if (
           request.from === undefined &&
-          /admits only some source addresses/.test(renderPath(await predict(read, request)))
+          /Only some source addresses/.test(renderPath(await predict(read, request)))
         )
           count('not compared');
         else requests.set(JSON.stringify(request), request);
@@ -302,7 +303,9 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
             const successes = await send(lab, group, times, seconds);
             for (const [i, request] of group.entries()) {
               const path = await predict(read, request);
-              const real = { 0: 'problem', [times]: 'healthy' }[must(successes[i])] ?? 'partial';
+              let real = { 0: 'problem', [times]: 'healthy' }[must(successes[i])] ?? 'partial';
+              // If the node that picks the endpoint drops a SYN, TCP sends it again and may get another endpoint.
+              if (real === 'healthy' && path.isPartial && (await losesSyns(lab, request))) real = 'partial';
               if (real === (path.isPartial ? 'partial' : path.outcome))
                 count(real === 'problem' ? must(path.cause) : real);
               else if (times < 48) open.push(request);

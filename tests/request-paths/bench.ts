@@ -1,5 +1,6 @@
 /** Predicts requests with `why`, and sends the same requests for real. */
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { get } from 'node:http';
 import type { Node, Service } from '@kubelab/api';
 import { must } from '@kubelab/component-base';
@@ -104,6 +105,22 @@ export async function send(
     await lab.kubectlOk(['-n', from.namespace, 'exec', from.name, '--', 'sh', '-c', script])
   ).split('\n');
   return requests.map((_, i) => answered.filter((line) => line === String(i)).length);
+}
+
+/** Whether the client's kernel has to repeat connection attempts for this request. */
+export async function losesSyns(lab: TestLab, request: PathRequest): Promise<boolean> {
+  const { from } = request;
+  const repeated = async () => {
+    const file = '/proc/net/netstat';
+    const text = await (from === undefined
+      ? readFile(file, 'utf8')
+      : lab.kubectlOk(['-n', from.namespace, 'exec', from.name, '--', 'cat', file]));
+    const [names = [], values = []] = text.split('\n').map((line) => line.split(' '));
+    return Number(values[names.indexOf('TCPSynRetrans')]);
+  };
+  const before = await repeated();
+  await send(lab, [request], 24);
+  return (await repeated()) > before;
 }
 
 function fromHost({ to, via }: PathRequest, seconds: number): Promise<boolean> {

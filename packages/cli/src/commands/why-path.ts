@@ -22,6 +22,7 @@ import {
   findSubject,
   parseObject,
   readerOf,
+  textReaderOf,
 } from '../cluster/object-arguments.ts';
 import { nameFlag } from '../core/text.ts';
 
@@ -52,7 +53,11 @@ export async function whyPath(to: string, flags: PathFlags, words: readonly stri
   const read = readerOf(client);
   const subject = object && (await findSubject(read, object, await chooseNamespace(lab, flags.namespace)));
   const start = subject && (await startOf(read, subject));
-  const path = await followRequest(read, { ...start, ...optionsOf(lab), to }, Date.now());
+  const path = await followRequest(
+    read,
+    { ...start, ...optionsOf(lab), readText: textReaderOf(lab), to },
+    Date.now(),
+  );
   const next = path.next?.replace(/`(kubelab [^`]+?)( -- [^`]+)?`/g, `\`$1${nameFlag(lab.plan)}$2\``);
   process.stdout.write(render({ ...path, next }));
   return path.outcome === 'unknown' && path.unread.length > 0 ? 1 : 0;

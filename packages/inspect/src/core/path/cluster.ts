@@ -24,12 +24,15 @@ import {
   PODS,
   pathOf,
   type Read,
+  type ReadText,
   SERVICES,
   SLICES,
 } from '../why/kinds.ts';
 
 /** What the caller knows about the lab, beyond the API. */
 export interface PathOptions {
+  /** Reads the log of a pod that keeps a request from working. */
+  readonly readText?: ReadText;
   /** Needs Node.js. Without it, a path ends at the ingress controller. */
   readonly predictRoute?: PredictRoute;
   /** The TCP ports of this machine's loopback address that lead to a node, or to any node. */

@@ -7,6 +7,7 @@ import { errorMessage } from '@kubelab/component-base/errors';
 import { ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
 import { plainText } from '../plain-text.ts';
 import { nameOf } from '../why/facts.ts';
+import { remembering } from '../why/gather.ts';
 import { PODS, pathOf, type Read } from '../why/kinds.ts';
 import { ipsOf, keyOf, type PathOptions, readCluster, type Trip, urlWith } from './cluster.ts';
 import { connect } from './connect.ts';
@@ -41,7 +42,7 @@ export interface RequestPath {
   /** If the request can take several ways, these are the steps of the worst. They end at the first that fails. */
   readonly steps: readonly PathStep[];
   readonly cause: string | undefined;
-  /** True if only some connections are known to fail. */
+  /** True if only some connection attempts are known to fail. */
   readonly isPartial: boolean;
   readonly next: string | undefined;
   readonly unread: readonly string[];
@@ -62,9 +63,7 @@ export function parseDestination(text: string) {
 /** Rejects only if the URL is invalid or the client pod cannot be read. Other failures are listed in `unread`. */
 export async function followRequest(source: Read, request: PathRequest, nowMs: number): Promise<RequestPath> {
   const { url, host, port } = parseDestination(request.to);
-  const answers = new Map<string, Promise<unknown>>();
-  const read: Read = <T>(path: string) =>
-    answers.set(path, answers.get(path) ?? source(path)).get(path) as Promise<T | undefined>;
+  const read = remembering(source);
   const { from } = request;
   const pod = from && (await read<Pod>(`${pathOf(PODS, from.namespace)}/${encodeURIComponent(from.name)}`));
   if (from !== undefined && pod === undefined)
@@ -204,7 +203,7 @@ function summarize(all: readonly Step[], unread: readonly string[]): RequestPath
       ? 'Nothing blocks the request.'
       : `It is not known whether the request arrives: ${doubt}`;
   if (failure !== undefined)
-    summary = `${isPartial ? 'Some connections fail' : 'The request fails'} at the ${failure.name} step: ${failure.text}`;
+    summary = `${isPartial ? 'Some connection attempts fail' : 'The request fails'} at the ${failure.name} step: ${failure.text}`;
   return {
     outcome: failure === undefined ? (doubt === undefined ? 'healthy' : 'unknown') : 'problem',
     summary: safe(summary),

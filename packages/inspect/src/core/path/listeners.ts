@@ -19,7 +19,7 @@ export async function withDiagnosis(
   step: Step,
 ): Promise<Step> {
   const subject = { ...kind, namespace: metadata.namespace, name: metadata.name };
-  const { explanation, unread } = diagnose(await gather(trip.read, subject, trip.nowMs));
+  const { explanation, unread } = diagnose(await gather(trip.read, subject, trip.nowMs, trip.readText));
   for (const line of unread) trip.unread.add(line);
   if (explanation === undefined) return step;
   const { cause, answer, evidence, next } = explanation;

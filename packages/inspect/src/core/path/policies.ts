@@ -12,7 +12,7 @@ import {
 import { hostNetwork, isWithin, type Target } from '@kubelab/api/service-ports';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
 import { kubectlIn, nameOf, shellWords, some } from '../why/facts.ts';
-import { ipLike, ipsOf, type Trip } from './cluster.ts';
+import { ipLike, ipsOf, keyOf, type Trip } from './cluster.ts';
 import { failed, passed, type Step, unsure } from './steps.ts';
 
 type Rule = ReturnType<typeof rulesOf>[number] & { readonly policy: string };
@@ -81,9 +81,11 @@ export function checkPolicies(
   const denied = others.filter((address) => !open.some((rule) => hasPeer(rule, address)));
   const [other] = denied.length === 0 ? others : denied;
   const peer = describePeer(trip, direction, other, to.port);
+  if (peer.name.startsWith(`${namespace}/`)) peer.name = peer.name.slice(namespace.length + 1);
   const [from, target] = direction === 'egress' ? [nameOf(pod), peer.name] : [peer.name, nameOf(pod)];
   const what = `${from} to reach ${target} on ${trip.protocol} port ${to.port}`;
-  const names = `NetworkPolicy ${some(policies.map(nameOf))}`;
+  const [noun, does] = policies.length === 1 ? ['NetworkPolicy', 'does'] : ['NetworkPolicies', 'do'];
+  const names = `${noun} ${some(policies.map(nameOf))}`;
   const gap = trip.notEnforced.find(({ involvedObject }) =>
     policies.some(({ metadata }) => metadata.uid === involvedObject.uid),
   )?.message;
@@ -100,10 +102,10 @@ export function checkPolicies(
   )
     return unsure(
       name,
-      `${names} admits only some source addresses, and the address that ${target} sees is not known.`,
+      `Only some source addresses pass ${names}, and the address that ${target} sees is not known.`,
     );
 
-  const text = `${names} does not allow ${what}.${nearestRule(rules, open, (rule) => hasPeer(rule, other))}`;
+  const text = `${names} ${does} not allow ${what}.${nearestRule(rules, open, (rule) => hasPeer(rule, other))}`;
   const node = trip.nodeNamed(pod.spec.nodeName);
   const enforcer = otherEnforcerOf(node);
   const plugin = enforcer ?? cniPluginsOf(node)[0];
@@ -138,7 +140,7 @@ function nearestRule(
       } else if (hasLabels || matches({ peers: [{ namespaceSelector }] }))
         return (
           ` In ${policy}, a namespaceSelector and a podSelector are in one list item, so both must match (AND), ` +
-          `but only the ${hasLabels ? 'podSelector' : 'namespaceSelector'} does.`
+          `but only the ${hasLabels ? 'podSelector' : 'namespaceSelector'} does. Separate items would mean OR.`
         );
     }
   const near = all.find(matches);
@@ -169,7 +171,7 @@ function describePeer(
   if (trip.client === undefined && trip.node !== undefined)
     return { name: 'the ingress controller', entry: pods('kube-system', INGRESS_LABELS) };
   const [pod, node] = [trip.podAt(address), trip.nodeAt(address)];
-  if (pod !== undefined) return { name: nameOf(pod), entry: pods(pod.metadata.namespace, stableLabels(pod)) };
+  if (pod !== undefined) return { name: keyOf(pod), entry: pods(pod.metadata.namespace, stableLabels(pod)) };
   return {
     name: node === undefined ? address : `${nameOf(node)} (${address})`,
     entry: { ipBlock: { cidr: hostNetwork(address) } },
