@@ -18,7 +18,8 @@ function folders() {
   return { ...root, at };
 }
 
-for (const remove of [removeTree, removeTreeSync]) {
+const removals: ((path: string) => Promise<void> | void)[] = [removeTree, removeTreeSync];
+for (const remove of removals) {
   test(`${remove.name} does not follow symlinks, and accepts a missing path`, async () => {
     using root = folders();
     for (const path of ['alias', 'tree', 'tree']) await remove(root.at(path));
