@@ -12,7 +12,7 @@ import { installedKubectls, TestLab } from './support/lab.ts';
 import { findBusybox, writeTestImage } from './support/test-image.ts';
 import { Asker } from './why/asker.ts';
 import { object } from './why/objects.ts';
-import { REGISTRY_POD, SCRIPTS, sh, tier } from './why/shop.ts';
+import { REGISTRY_POD, SCRIPTS, sh, tier, variables } from './why/shop.ts';
 import { CLUSTER_FAULTS, type Fault, FAULTS, FURTHER_FAULTS } from './why/shop-faults.ts';
 
 const WAIT_MS = 180_000;
@@ -115,6 +115,23 @@ suite('kubelab why without an object', { skip, timeout: 1_800_000 }, () => {
         await until(namespace, ({ outcome }) => outcome === 'healthy');
         await asker.run([`k delete namespace ${namespace} --wait=false`]);
       });
+    test('a Forbidden error in a log leads to the command that explains it', async () => {
+      const { stderr } = await lab.kubectl([
+        '-n',
+        'rbac',
+        'get',
+        'deployments',
+        '--as=system:serviceaccount:rbac:default',
+      ]);
+      const container = { ...sh('echo "$ERROR"; exit 1'), ...variables({ ERROR: stderr }) };
+      await asker.run([object('v1', 'Namespace', 'rbac'), ...tier('api', 'rbac', { container })], 'rbac');
+      const { explanation } = await until('rbac', (found) =>
+        renderScan(found).includes('may not list deployments.apps'),
+      );
+      const words = must(/`kubelab ([^`]+)`/.exec(must(explanation).next)?.[1]).split(' ');
+      assert.match((await lab.kubelab(words)).stdout, /Next: .*deployments/);
+      await asker.run(['k delete namespace rbac --wait=false']);
+    });
     Object.entries({ ...FURTHER_FAULTS, ...FAULTS }).forEach(testFault);
   });
   Object.entries(CLUSTER_FAULTS).forEach(testFault);

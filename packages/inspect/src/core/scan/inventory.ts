@@ -1,9 +1,10 @@
 /** Chooses the objects that a scan examines. */
-import type { Node, Pod } from '@kubelab/api';
+import type { ClusterRoleBinding, Node, Pod } from '@kubelab/api';
 import { isNodeReady } from '@kubelab/api/conditions';
 import type { DiscoveredResource } from '@kubelab/api/discovery';
 import { controllerOf } from '@kubelab/api/owners';
 import { isPodReady, isTerminating } from '@kubelab/api/pods';
+import { CLUSTER_ROLE_BINDINGS } from '../forbidden/policy.ts';
 import { hasRules } from '../why/all-rules.ts';
 import { isBuiltIn } from '../why/dependents.ts';
 import { type AnyObject, nameOf, newestFirst, type Subject } from '../why/facts.ts';
@@ -91,4 +92,12 @@ export async function foundationOf(
       .map((node) => subjectOf(NODES, node)),
     ...(dns.some(isPodReady) ? [] : [{ ...SERVICES, namespace: 'kube-system', name: 'kube-dns' }]),
   ];
+}
+
+/** Returns the ClusterRoleBindings for the service accounts of a namespace. */
+export async function bindingsFor(namespace: string, look: Lookup): Promise<Subject[]> {
+  const all = (await look.optional(look.cluster.list<ClusterRoleBinding>(CLUSTER_ROLE_BINDINGS))) ?? [];
+  return all
+    .filter(({ subjects }) => subjects?.some((each) => each.namespace === namespace))
+    .map((each) => subjectOf(CLUSTER_ROLE_BINDINGS, each));
 }

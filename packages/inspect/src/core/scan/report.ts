@@ -1,6 +1,7 @@
 /** Merges what a scan has seen into one finding per cause, and formats the result. */
 import { type Diagnosis, safe, sanitized } from '../why/explain.ts';
 import { type Explanation, some, type Subject } from '../why/facts.ts';
+import { isKind, WORKLOADS } from '../why/kinds.ts';
 import type { Level } from './triage.ts';
 
 export interface ScanFinding {
@@ -100,12 +101,20 @@ export function renderScan({ summary, details, unread, namespace, problems, pend
       `${subject.kind} ${[undefined, within].includes(subject.namespace) ? '' : `${subject.namespace}/`}${subject.name}`,
     );
   const blocks = problems.map(({ subject, explanation: { answer, evidence, next }, affected }, index) => {
-    const pods = affected.filter(({ kind }) => kind === 'Pod');
-    const isCounted = pods.length > 1;
-    const names = affected
-      .filter(({ kind }) => !isCounted || kind !== 'Pod')
-      .map((each) => label(each, namespace ?? subject.namespace));
-    const affects = [isCounted && `${pods.length} pods`, some(names.toSorted())].filter(Boolean).join(', ');
+    // A workload stands for its pods.
+    const workloads = new Set(
+      [subject, ...affected]
+        .filter((each) => WORKLOADS.some((kind) => isKind(each, kind)))
+        .map(({ name }) => name),
+    );
+    const isReplica = ({ kind, name }: Subject) =>
+      kind === 'Pod' && [/-\w+$/, /-\w+-\w+$/].some((suffix) => workloads.has(name.replace(suffix, '')));
+    const affects = some(
+      affected
+        .filter((each) => !isReplica(each))
+        .map((each) => label(each, namespace ?? subject.namespace))
+        .toSorted(),
+    );
     const lines = [
       answer,
       ...evidence.map((line) => `  ${line}`),

@@ -134,7 +134,7 @@ test('SCAN-1 a dead node is one finding, and comes first', async () => {
     ...stranded,
   ]);
   assert.deepEqual(text.match(/^\d\. .*/gm), ['1. Node down', '2. Deployment a']);
-  assert.match(text, /Affects: 30 pods, Deployment b, .* and 15 more\n/);
+  assert.match(text, /Affects: Deployment b, .* and 15 more\n/);
 });
 
 test('SCAN-1 a client is part of the finding about its Service only if its log names that Service', async () => {
@@ -234,4 +234,12 @@ test('a further workload costs one log and one list of sockets', async () => {
 test('SCAN-2 the closed port of a pod that was deleted during the scan is no problem', async () => {
   const { read } = cluster(app('a'), { ports: [] });
   assert.equal((await scan(read, 'n', NOW, cluster([]).readText)).outcome, 'healthy');
+});
+
+test('a kubelet that has timed out is not asked about its other pods', async () => {
+  const { read } = cluster(Array.from({ length: 40 }, (_, index) => app(`a${index}`)).flat());
+  let count = 0;
+  const { unread } = await scan(read, 'n', NOW, () => Promise.reject(new Error(`read ${++count} timed out`)));
+  assert.ok(count < 20, `${count} reads`);
+  assert.ok(unread.includes('cannot read logs: the kubelet of node up does not respond'));
 });

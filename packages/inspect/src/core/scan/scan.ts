@@ -12,7 +12,7 @@ import * as kinds from '../why/kinds.ts';
 import type { Programs } from '../why/program.ts';
 import { type Lookup, subjectOf } from '../why/rules.ts';
 import { type PodCall, withBlockedCalls } from './calls.ts';
-import { type Entry, foundationOf, groupsOf, isScanned } from './inventory.ts';
+import { bindingsFor, type Entry, foundationOf, groupsOf, isScanned } from './inventory.ts';
 import { keyOf, report, type Scan, type Sighting } from './report.ts';
 import { type Collection, snapshot } from './snapshot.ts';
 import { levelOf, rootOf } from './triage.ts';
@@ -63,7 +63,10 @@ export async function scan(
   const entries = (await Promise.all(lists)).flat();
   const nodes = (await look.optional(look.cluster.list<Node>(NODES))) ?? [];
   const pods = entries.filter(({ subject }) => isKind(subject, PODS)).map(({ object }) => object as Pod);
-  const around = namespace === undefined ? [] : [own, ...(await foundationOf(pods, nodes, look))];
+  const around =
+    namespace === undefined
+      ? []
+      : [own, ...(await foundationOf(pods, nodes, look)), ...(await bindingsFor(namespace, look))];
   const groups = [...around.map((subject) => [subject]), ...(await groupsOf(entries, nodes, look))];
   const workloadOf = workloadFinder(entries);
   const calls: PodCall[] = [];

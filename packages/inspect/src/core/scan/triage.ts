@@ -4,7 +4,7 @@ import { controllerOf } from '@kubelab/api/owners';
 import { find } from '../why/explain.ts';
 import { type Explanation, type Facts, isProblem } from '../why/facts.ts';
 import { conditionsIn } from '../why/other.ts';
-import { START_MS } from '../why/pods.ts';
+import { RECENT_MS, START_MS } from '../why/pods.ts';
 
 export type Level = 'problems' | 'pending' | 'notes';
 
@@ -48,18 +48,23 @@ export function levelOf({ facts, found }: Link, asked: Facts): Level {
       return 'notes';
   }
   if (weight === 'minor') return 'notes';
-  if (subject.kind === 'Pod' && ROUTINE.includes(cause) && controllerOf(object as Pod) !== undefined)
-    return 'notes';
-  const system =
-    cause === 'no-nodes' && (object as DaemonSet).spec.template.spec?.nodeSelector?.['kubernetes.io/os'];
-  if (system === 'windows') return 'notes';
-  if (!BRIEF.includes(cause)) return 'problems';
   const { creationTimestamp, deletionTimestamp } = object?.metadata ?? {};
   const times = [
     creationTimestamp,
     deletionTimestamp,
     ...conditionsIn(object).map((each) => each.lastTransitionTime),
   ];
-  const patienceMs = cause === 'finalizer' ? START_MS / 4 : START_MS;
-  return times.some((time) => nowMs - Date.parse(time ?? '') < patienceMs) ? 'pending' : 'problems';
+  const hasChangedIn = (ms: number) => times.some((time) => nowMs - Date.parse(time ?? '') < ms);
+  if (subject.kind === 'Pod' && controllerOf(object as Pod) !== undefined) {
+    // A failed pod stays in the API after its owner has replaced it.
+    const isLeftOver =
+      asked === facts && (object as Pod).status?.phase === 'Failed' && !hasChangedIn(RECENT_MS);
+    if (isLeftOver || (ROUTINE.includes(cause) && !asked.subject.kind.endsWith('Job'))) return 'notes';
+  }
+  const system =
+    cause === 'no-nodes' && (object as DaemonSet).spec.template.spec?.nodeSelector?.['kubernetes.io/os'];
+  if (system === 'windows') return 'notes';
+  return BRIEF.includes(cause) && hasChangedIn(cause === 'finalizer' ? START_MS / 4 : START_MS)
+    ? 'pending'
+    : 'problems';
 }

@@ -30,17 +30,17 @@ async function addressesOf({ env = [], envFrom = [], command = [], args = [] }: 
       variables.set(prefix + key, value);
   for (const { name, value, valueFrom: { configMapKeyRef: reference } = {} } of env)
     variables.set(name, reference === undefined ? value : (await dataOf(reference.name))[reference.key]);
-  const urlsIn = (source: string, text: string): Address[] =>
+  const urlsIn = (source: string, text: string, separate?: string): Address[] =>
     [...text.matchAll(URLS)].map(([, scheme = '', host = '', port]) => ({
       source,
       host,
-      port: Number(port) || DEFAULT_PORTS[scheme],
+      port: Number(port ?? separate) || DEFAULT_PORTS[scheme],
     }));
   const named = [...variables].flatMap(([name, value = '']) => {
     const [, host, port] = /^([a-z][a-z\d.-]*)(?::(\d{2,5}))?$/.exec(value) ?? [];
     const isAddress = ADDRESS_VARIABLE.test(name) || (port !== undefined && !/IMAGE/i.test(name));
-    if (host === undefined || !isAddress) return urlsIn(`variable ${name}`, value);
     const separate = name.endsWith('_HOST') ? variables.get(name.replace(/HOST$/, 'PORT')) : undefined;
+    if (host === undefined || !isAddress) return urlsIn(`variable ${name}`, value, separate);
     return { source: `variable ${name}`, host, port: Number(port ?? separate) || undefined };
   });
   return [...named, ...urlsIn('its command', [...command, ...args].join(' '))];

@@ -129,7 +129,15 @@ export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explan
     return { ...whyEnded(facts, status, last), weight: 'pending' };
   const answer =
     running === undefined ? `${who} is being created.` : `${who} is running, but is not ready yet.`;
-  return because('starting', answer, [eventText(own.events[0])], running ? waitOr(`see ${logs}.`) : wait());
+  const found = because(
+    'starting',
+    answer,
+    [eventText(own.events[0])],
+    running ? waitOr(`see ${logs}.`) : wait(),
+  );
+  const delaySeconds = spec?.[`${probe}Probe`]?.initialDelaySeconds ?? 0;
+  const isExpected = runMs < START_MS + 1000 * delaySeconds || facts.events[0]?.reason === 'Pulling';
+  return isExpected ? { ...found, weight: 'pending' } : found;
 }
 
 function probeFailure(own: Facts, type: ProbeType) {

@@ -49,6 +49,7 @@ export class Question {
   readonly #read: Read;
   readonly #readText: ReadText | undefined;
   readonly #nowMs: number;
+  readonly #silentNodes = new Set<string | undefined>();
   /** The number of related objects that each asked object has led to. */
   readonly #objectCounts = new Map<Subject, number>();
 
@@ -56,6 +57,17 @@ export class Question {
     this.#read = read;
     this.#readText = readText;
     this.#nowMs = nowMs;
+  }
+
+  /** After one timeout, a kubelet is not asked again, so that a dead node does not delay a scan once per pod. */
+  async #fromNode<T>(node: string | undefined, ask: () => Promise<T> | undefined): Promise<T | undefined> {
+    try {
+      if (!this.#silentNodes.has(node)) return await ask();
+    } catch (error) {
+      if (node === undefined || !/timed out|timeout/.test(errorMessage(error))) throw error;
+      this.#silentNodes.add(node);
+    }
+    throw new Error(`the kubelet of node ${node} does not respond`);
   }
 
   lookup(subject: Subject): Lookup {
@@ -141,10 +153,13 @@ export class Question {
       },
       optional,
       isLive: this.#readText !== undefined,
-      text: async (what, path) => this.#readText?.(path).catch(failed(what)),
+      text: (what, path, node) => this.#fromNode(node, () => this.#readText?.(path)).catch(failed(what)),
       sockets: async (pod) => {
         if (this.#readText === undefined) return undefined;
-        const found = await readSockets(this.#read, pod);
+        const found = await readSockets(
+          <T>(path: string) => this.#fromNode(pod.spec.nodeName, () => this.#read<T>(path)),
+          pod,
+        );
         if ('sockets' in found) return found.sockets;
         if (found.isError) this.unread.add(found.unknown);
         return undefined;

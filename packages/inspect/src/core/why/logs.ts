@@ -27,7 +27,7 @@ export async function readLog(pod: Pod, status: ContainerStatus, ofFailure: bool
   else if (status.ready) query.set('sinceSeconds', `${CURRENT_SECONDS}`);
   const { namespace, name } = pod.metadata;
   const path = `${pathOf(PODS, namespace)}/${name}/log?${query.toString()}`;
-  const text = (await look.optional(look.text('logs', path))) ?? '';
+  const text = (await look.optional(look.text('logs', path, pod.spec.nodeName))) ?? '';
   return text
     .split('\n')
     .map((line) =>

@@ -21,8 +21,8 @@ export interface Lookup {
   list<T = AnyObject>(kind: Kind, query?: Record<string, string>): Promise<T[]>;
   /** False if only objects can be read, as in a recording. `text` and `sockets` then return undefined. */
   readonly isLive: boolean;
-  /** Reads an API path as text. `what` names it in an error. */
-  text(what: string, path: string): Promise<string | undefined>;
+  /** Reads an API path as text. `what` names it in an error, and `node` is the node whose kubelet answers. */
+  text(what: string, path: string, node?: string): Promise<string | undefined>;
   /** Returns undefined if the pod's sockets are not known. A failed read is recorded, as with `optional`. */
   sockets(pod: Pod): Promise<readonly ListeningSocket[] | undefined>;
   /**

@@ -83,7 +83,9 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
     );
   }
   const scheduled = getCondition(pod.status?.conditions, 'PodScheduled');
-  const verdict = scheduled && said('condition PodScheduled', scheduled.message);
+  // The rest of the message is about evicting other pods.
+  const [reasons = ''] = (scheduled?.message ?? '').split(/no new claims to deallocate|preemption:/);
+  const verdict = scheduled && said('condition PodScheduled', reasons);
   const obstacle =
     awaited !== undefined && awaited.object === undefined
       ? {
@@ -121,8 +123,6 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
     const answer = `${title(facts)} is waiting for the pods that it preempted on node ${nominated} to terminate.`;
     return because('starting', answer, [verdict], wait());
   }
-  // Ignore the text after `preemption:`, which is about evicting other pods.
-  const [reasons = ''] = (scheduled.message ?? '').split('preemption:');
   const found =
     whyOldPodsBlock(facts, reasons, verdict) ??
     because(

@@ -209,7 +209,7 @@ function whyNoVolume(facts: Claim, evidence: readonly (string | undefined)[]): E
     return because(
       'claim',
       `${without} ${isClassMissing ? `StorageClass ${className} does not exist` : 'no available volume matches it'}. The nearest volume, ${near.name}, ${near.differences.join(', and ')}.`,
-      evidence,
+      isClassMissing ? [existing] : [],
       'Create a PersistentVolume that matches the claim, or recreate the claim to match an available volume.',
     );
   if (isClassMissing)
