@@ -4,7 +4,6 @@ import { isNodeReady } from '@kubelab/api/conditions';
 import type { DiscoveredResource } from '@kubelab/api/discovery';
 import { controllerOf } from '@kubelab/api/owners';
 import { isPodReady, isTerminating } from '@kubelab/api/pods';
-import { CLUSTER_ROLE_BINDINGS } from '../forbidden/policy.ts';
 import { hasRules } from '../why/all-rules.ts';
 import { isBuiltIn } from '../why/dependents.ts';
 import { type AnyObject, nameOf, newestFirst, type Subject } from '../why/facts.ts';
@@ -96,8 +95,10 @@ export async function foundationOf(
 
 /** Returns the ClusterRoleBindings for the service accounts of a namespace. */
 export async function bindingsFor(namespace: string, look: Lookup): Promise<Subject[]> {
-  const all = (await look.optional(look.cluster.list<ClusterRoleBinding>(CLUSTER_ROLE_BINDINGS))) ?? [];
+  const kind = (await look.resources()).find((each) => each.kind === 'ClusterRoleBinding' && hasRules(each));
+  if (kind === undefined) return [];
+  const all = (await look.optional(look.cluster.list<ClusterRoleBinding>(kind))) ?? [];
   return all
     .filter(({ subjects }) => subjects?.some((each) => each.namespace === namespace))
-    .map((each) => subjectOf(CLUSTER_ROLE_BINDINGS, each));
+    .map((each) => subjectOf(kind, each));
 }

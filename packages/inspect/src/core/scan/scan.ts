@@ -91,7 +91,10 @@ export async function scan(
   });
   return report(all, {
     namespace,
-    examined: `${entries.length} object${entries.length === 1 ? '' : 's'} with their ${readText ? `events, ${logs} and listening ports` : 'events'}, the nodes and the control plane; no request was sent to an application`,
+    examined:
+      `${entries.length} object${entries.length === 1 ? '' : 's'} ` +
+      `with their ${readText ? `events, ${logs} and listening ports` : 'events'}, ` +
+      `the nodes and the control plane; no request was sent to an application`,
     unread: [
       ...failures.map((each) => `cannot discover ${each.groupVersion}: ${each.message}`),
       ...question.unread,

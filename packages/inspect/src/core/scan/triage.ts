@@ -23,8 +23,11 @@ export function rootOf(link: Link): Link {
 }
 
 /** States, as `Kind/cause`, that block something but are usually chosen on purpose. */
-const INTENDED =
-  /\/(suspended|strategy|unused|cordoned|concurrency)$|^(PodDisruptionBudget|ResourceQuota)\/(?!overlap|finalizer)|^(PersistentVolume\/released|PersistentVolumeClaim\/workload|HorizontalPodAutoscaler\/limit|Gateway\/route)$/;
+const INTENDED = [
+  /\/(suspended|strategy|unused|cordoned|concurrency)$/,
+  /^(PodDisruptionBudget|ResourceQuota)\/(?!overlap|finalizer)/,
+  /^(PersistentVolume\/released|PersistentVolumeClaim\/workload|HorizontalPodAutoscaler\/limit|Gateway\/route)$/,
+];
 /** Causes that a controller normally resolves soon after the object has changed. */
 const BRIEF = ['finalizer', 'metrics', 'condition', 'readiness-gate', 'api-group', 'controller'];
 /** Ways in which pods are removed during normal operation. */
@@ -37,7 +40,7 @@ export function levelOf({ facts, found }: Link, asked: Facts): Level {
   const { subject, object, nowMs } = facts;
   const { cause, weight, whenOverdue } = found;
   if (found.culprit?.namespace === 'kube-system' && cause === 'controller') return 'problems';
-  if (INTENDED.test(`${subject.kind}/${cause}`)) return 'notes';
+  if (INTENDED.some((states) => states.test(`${subject.kind}/${cause}`))) return 'notes';
   if (weight === 'pending' || whenOverdue !== undefined) return 'pending';
   if (subject.kind === 'Service') {
     // Endpoints follow their pods with a delay, however old the Service is.

@@ -14,7 +14,7 @@ const CURRENT_SECONDS = 30;
 const ERROR =
   /\b(error|fatal|panic|fail(ed|ure)|cannot|can't|unable|denied|refused|forbidden|timed out|bad address)\b|(Error|Exception):|^[EF]\d{4} /i;
 export const UNRESOLVED =
-  /bad address|no such host|(not|n't|unable to) (resolve|translate)|name resolution|not known|ENOTFOUND|EAI_AGAIN|NXDOMAIN|unknown ?host|host not found/i;
+  /bad address|no such host|(not|n't|to) resolve|name resolution|not known|ENOTFOUND|EAI_AGAIN|NXDOMAIN|unknown ?host|host not found/i;
 
 /** Reads the log of the container's current run, or of its last failed run if `ofFailure` is true. */
 export async function readLog(pod: Pod, status: ContainerStatus, ofFailure: boolean, look: Lookup) {

@@ -71,11 +71,12 @@ export function probeFault(
     );
   if (type === 'readiness') return undefined;
   const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 } = times;
+  const seconds = initialDelaySeconds + periodSeconds * failureThreshold;
   const more =
     type === 'liveness' ? 'add a `startupProbe` or raise `initialDelaySeconds`' : 'raise `failureThreshold`';
   return fault(
     false,
-    `The program did not listen on port ${port} within the ${initialDelaySeconds + periodSeconds * failureThreshold} s that the probe allows.`,
+    `The program did not listen on port ${port} within the ${seconds} s that the probe allows.`,
     `If it starts slowly, ${more}. Otherwise, check the port in \`${field}\`.`,
   );
 }

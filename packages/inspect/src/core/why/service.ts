@@ -93,7 +93,9 @@ export const serviceRules: Rules<Service, Related> = {
     const port = facts.wrongPort;
     // A closed port must not make the Service's working ports look broken.
     if (port !== undefined && !(port.isPartial === true && port.weight === 'minor')) return port;
-    const examined = `its selector, ports and endpoints, ${facts.hasSockets === true ? "one pod's sockets, " : ''}and its pods' ingress NetworkPolicies, but not its clients' egress; no request was sent`;
+    const examined =
+      `its selector, ports and endpoints, ${facts.hasSockets === true ? "one pod's sockets, " : ''}` +
+      `and its pods' ingress NetworkPolicies, but not its clients' egress; no request was sent`;
     return facts.policy ?? { ...healthy(summary, examined), notes: port === undefined ? [] : [port] };
   },
 };

@@ -208,7 +208,8 @@ function whyNoVolume(facts: Claim, evidence: readonly (string | undefined)[]): E
   if (near !== undefined && (!isClassMissing || near.differences.length === 1))
     return because(
       'claim',
-      `${without} ${isClassMissing ? `StorageClass ${className} does not exist` : 'no available volume matches it'}. The nearest volume, ${near.name}, ${near.differences.join(', and ')}.`,
+      `${without} ${isClassMissing ? `StorageClass ${className} does not exist` : 'no available volume matches it'}. ` +
+        `The nearest volume, ${near.name}, ${near.differences.join(', and ')}.`,
       isClassMissing ? [existing] : [],
       'Create a PersistentVolume that matches the claim, or recreate the claim to match an available volume.',
     );
@@ -248,7 +249,7 @@ function whyNoVolume(facts: Claim, evidence: readonly (string | undefined)[]): E
 /** Returns what keeps a volume from being bound to a claim, as clauses about the volume. */
 function differences(volume: PersistentVolume, claim: PersistentVolumeClaim): string[] {
   const { capacity, accessModes = [], volumeMode, claimRef } = volume.spec ?? {};
-  const { spec = {}, metadata } = claim;
+  const { spec, metadata } = claim;
   const [size = '0', wanted = '0'] = [capacity?.['storage'], spec.resources?.requests?.['storage']];
   const mode = spec.accessModes?.find((each) => !accessModes.includes(each));
   const holder = claimRef && `${claimRef.namespace}/${claimRef.name}`;
