@@ -67,7 +67,7 @@ export class ImageStore {
       await rename(draft, join(this.#folder, file));
     } catch (cause) {
       await rm(draft, { force: true });
-      const problem = `cannot copy the image to ${this.#folder} (${errorMessage(cause)})`;
+      const problem = `cannot copy ${path} to ${this.#folder} (${errorMessage(cause)})`;
       throw new Error(`${problem}: fix the cause and load it again`, { cause });
     }
     const added = images.flatMap(({ id, tags }) =>
