@@ -1,0 +1,3 @@
+#!/bin/bash
+# The new Pod has the same configuration, so it crashes too.
+kubectl delete pods -l app=api

@@ -1,0 +1,2 @@
+#!/bin/bash
+kubectl patch role api --type=json -p '[{"op": "add", "path": "/rules/0/resourceNames", "value": ["prices"]}]'
