@@ -38,6 +38,7 @@ import {
 import { boardOf } from '../cluster/question-board.ts';
 import { defineCommand, toggle } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
+import { CAN_I_FLAGS, isCanI, whyCanI } from '../forbidden/can-i.ts';
 
 const OUTPUTS: Readonly<Record<string, (diagnosis: Diagnosis | Scan, table?: PlacementTable) => string>> = {
   text: (diagnosis, table) =>
@@ -58,10 +59,10 @@ function isAboutPlacement({ explanation }: Diagnosis): boolean {
 }
 
 export const why = defineCommand({
-  usage: 'why [<kind>/<name>] [-n <namespace> | -A] [--to <url>]',
+  usage: 'why [<kind>/<name> | can-i <verb> <resource>] [-n <namespace> | -A] [--to <url>]',
   summary:
     'Finds the problems in a namespace, or explains what blocks one object, and suggests the next step. ' +
-    'For a pod it also shows how the scheduler rated each node.',
+    'For a pod it also shows how the scheduler rated each node. With can-i, it explains why a request is allowed or Forbidden.',
   flags: {
     ...OBJECT_FLAGS,
     'all-namespaces': toggle('look for problems in the whole cluster (-A)'),
@@ -69,6 +70,7 @@ export const why = defineCommand({
       type: 'string',
       description: 'follow a request to this URL from the named pod, or else from outside the cluster',
     },
+    ...CAN_I_FLAGS,
     output: {
       type: 'string',
       suggest: Object.keys(OUTPUTS),
@@ -76,9 +78,11 @@ export const why = defineCommand({
       description: 'the output format (-o): text or json',
     },
   },
-  words: [0, 2],
+  words: [0, 3],
   suggest: [],
   async run({ flags, words }) {
+    const render = chooseOutput(flags, OUTPUTS);
+    if (isCanI(flags, words)) return void process.stdout.write(render(await whyCanI(flags, words)));
     if (flags.to !== undefined) return (await import('./why-path.ts')).whyPath(flags.to, flags, words);
     const isBareName = words.length === 1 && words[0]?.includes('/') === false;
     if (flags['all-namespaces'] && words.length > 0)
@@ -87,7 +91,6 @@ export const why = defineCommand({
         'use -n to name its namespace',
       );
     const object = words.length === 0 ? undefined : parseObject(isBareName ? ['pod', ...words] : words);
-    const render = chooseOutput(flags, OUTPUTS);
     const lab = await openLab(flags.name);
     using client = await adminClient(lab);
     const read = readerOf(client);

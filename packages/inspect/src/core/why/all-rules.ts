@@ -1,3 +1,4 @@
+import { bindingRules, roleRules, serviceAccountRules } from '../forbidden/rules.ts';
 import { apiServiceRules, definitionRules, webhookRules } from './api-extension.ts';
 import { autoscalerRules } from './autoscaler.ts';
 import { budgetRules } from './budget.ts';
@@ -28,6 +29,7 @@ const RULES = new Map<string, Rules>([
   ['/ReplicationController', rolloutRules],
   ['/ResourceQuota', quotaRules],
   ['/Service', serviceRules],
+  ['/ServiceAccount', serviceAccountRules],
   ['admissionregistration.k8s.io/MutatingWebhookConfiguration', webhookRules],
   ['admissionregistration.k8s.io/ValidatingWebhookConfiguration', webhookRules],
   ['apiextensions.k8s.io/CustomResourceDefinition', definitionRules],
@@ -43,6 +45,10 @@ const RULES = new Map<string, Rules>([
   ...ROUTE_KINDS.map((kind): [string, Rules] => [`${GROUP}/${kind}`, routeRules]),
   ['networking.k8s.io/Ingress', ingressRules],
   ['policy/PodDisruptionBudget', budgetRules],
+  ['rbac.authorization.k8s.io/ClusterRole', roleRules],
+  ['rbac.authorization.k8s.io/ClusterRoleBinding', bindingRules],
+  ['rbac.authorization.k8s.io/Role', roleRules],
+  ['rbac.authorization.k8s.io/RoleBinding', bindingRules],
 ]);
 
 /** These kinds have their own rules for explaining a deletion. */

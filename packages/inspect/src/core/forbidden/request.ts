@@ -1,0 +1,104 @@
+/** Turns the arguments of `kubectl auth can-i` into the request and the user that an authorizer would see. */
+import type { Subject } from '@kubelab/api';
+import type { DiscoveredResource, DiscoveredResources } from '@kubelab/api/discovery';
+import type { RequestAttributes } from '@kubelab/api/rbac';
+import { nearest } from '@kubelab/component-base/flags';
+import { kindNamed } from '../why/kinds.ts';
+import { VERBS } from './policy.ts';
+
+export interface User {
+  readonly name: string;
+  readonly groups: readonly string[];
+}
+
+export interface AccessQuestion {
+  readonly request: RequestAttributes;
+  readonly served: DiscoveredResource | undefined;
+  /** Remarks about arguments that may not mean what the user intended. */
+  readonly notes: readonly string[];
+}
+
+/** Cluster-scoped resources that exist only in authorization checks. */
+const VIRTUAL = ['users', 'groups', 'uids', 'userextras', 'signers'];
+const SPECIAL_VERBS = ['bind', 'escalate', 'impersonate', 'approve', 'sign', 'attest', 'use', 'proxy'];
+
+/** `target` is `TYPE`, `TYPE/NAME` or a non-resource URL. An empty namespace means all namespaces. */
+export function accessQuestion(
+  { verb, target, subresource, namespace }: Record<'verb' | 'target' | 'subresource' | 'namespace', string>,
+  { resources, allVersions, failures }: DiscoveredResources,
+): AccessQuestion {
+  if (target.startsWith('/')) {
+    const empty = { group: '', resource: '', subresource: '', namespace: '', name: '' };
+    return { request: { ...empty, isResource: false, verb, path: target }, served: undefined, notes: [] };
+  }
+  const [type = '', name = ''] = target.split(/\/(.*)/s);
+  const [typed = '', typedGroup = ''] = type.toLowerCase().split(/\.(.*)/s);
+  const { group, resource } = kindNamed(allVersions, type) ?? { group: typedGroup, resource: typed };
+  const served = resources.find((each) => each.group === group && each.resource === resource);
+  // A RoleBinding can grant `bind` and `use` for a cluster-scoped object.
+  const isClusterScoped = served
+    ? !served.namespaced && !['bind', 'use'].includes(verb)
+    : VIRTUAL.includes(resource);
+  // A request for a namespace counts as a request in that namespace.
+  const ownScope = group === '' && resource === 'namespaces' && verb !== 'create' ? name : '';
+  const isUnknown = served === undefined && !['*', ...VIRTUAL].includes(resource);
+  const notes = [
+    isUnknown &&
+      unlisted(
+        'the server has no resource type',
+        type,
+        resources.map((each) => each.resource),
+      ),
+    ...failures.map(({ groupVersion }) => isUnknown && `the API group ${groupVersion} is not responding`),
+    ![...VERBS, ...SPECIAL_VERBS].includes(verb) && unlisted('Kubernetes has no standard verb', verb, VERBS),
+    served !== undefined &&
+      !['', '*', 'finalizers', ...served.subresources].includes(subresource) &&
+      unlisted('discovery lists no subresource', subresource, served.subresources),
+    served?.subresources.includes(name) === true &&
+      `"${name}" is an object's name here; for the subresource, write ${type} --subresource=${name}`,
+    verb === 'create' &&
+      name !== '' &&
+      subresource === '' &&
+      'kubectl create is authorized without a name, so also ask without one',
+  ].filter((note) => note !== false);
+  const scope = isClusterScoped ? ownScope : namespace;
+  return {
+    request: { isResource: true, path: '', verb, group, resource, subresource, name, namespace: scope },
+    served,
+    notes,
+  };
+}
+
+function unlisted(text: string, word: string, known: readonly string[]): string {
+  const near = nearest(word, known);
+  return `${text} "${word}"${near === undefined ? '' : `; did you mean "${near}"?`}`;
+}
+
+export function subjectNamed(user: string): Subject {
+  const [, namespace, name = user] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user) ?? [];
+  return namespace === undefined ? { kind: 'User', name } : { kind: 'ServiceAccount', namespace, name };
+}
+
+/** Returns the user that `--as` and `--as-group` describe, with the groups that an API server adds. */
+export function impersonated(name: string, given: readonly string[]): User {
+  const { namespace } = subjectNamed(name);
+  const groups =
+    given.length === 0 && namespace !== undefined
+      ? ['system:serviceaccounts', `system:serviceaccounts:${namespace}`]
+      : given;
+  const isAnonymous = name === 'system:anonymous' || groups.includes('system:unauthenticated');
+  return {
+    name,
+    groups: [...new Set([...groups, isAnonymous ? 'system:unauthenticated' : 'system:authenticated'])],
+  };
+}
+
+/** Returns the resource as a rule names it, such as `pods/log`. */
+export function resourceOf({ resource, subresource }: RequestAttributes): string {
+  return subresource === '' ? resource : `${resource}/${subresource}`;
+}
+
+/** Reports whether a rule's `word` is a name that kubectl accepts for the resource. RBAC accepts only the plural. */
+export function isNameOf({ resource, singularName, shortNames }: DiscoveredResource, word: string): boolean {
+  return [resource, singularName, ...shortNames].includes(word.toLowerCase().split('.')[0] ?? '');
+}
