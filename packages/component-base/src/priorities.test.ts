@@ -18,7 +18,7 @@ function prioritiesAfter(...acts: string[]): (readonly [name: string, priority: 
   );
 }
 
-const skip = process.platform !== 'linux';
+const skip = process.platform !== 'linux' && 'needs Linux';
 
 test("quietWorkers sets nice 19 on V8's worker threads, and leaves other threads unchanged", { skip }, () => {
   const threads = prioritiesAfter('quietWorkers');

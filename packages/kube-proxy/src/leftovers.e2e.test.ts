@@ -30,7 +30,9 @@ const PROGRAM = `
   process.exit(0);
 `;
 
-const skip = spawnSync('unshare', ['--net', 'sh', '-c', 'nft list tables && iptables-save']).status !== 0;
+const skip =
+  spawnSync('unshare', ['--net', 'sh', '-c', 'nft list tables && iptables-save']).status !== 0 &&
+  'needs root, nft and iptables';
 
 test('each proxy mode removes the rules left over from other modes, and nothing else', {
   skip: skip && 'needs root, nft and iptables',

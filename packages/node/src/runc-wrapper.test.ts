@@ -14,7 +14,7 @@ test('runc is used directly if the cpu controller works', () => {
 
 for (const isWritable of [true, false]) {
   test(`the runc wrapper strips unsupported settings when cgroups are ${isWritable ? 'writable' : 'read-only'}`, {
-    skip: process.platform !== 'linux',
+    skip: process.platform !== 'linux' && 'needs Linux',
   }, (t) => {
     const folder = onlyPrograms(t, { runc: 'echo "$@"' });
     const file = join(folder, 'config.json');

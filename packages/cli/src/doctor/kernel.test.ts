@@ -10,7 +10,7 @@ import { engineKernel, missingModules, ownKernel } from './kernel.ts';
 import { answers, GIB, MAC } from './testing/machines.ts';
 
 test("ownKernel reads the host's resources and limits, even if the given folder does not exist yet", {
-  skip: process.platform !== 'linux',
+  skip: process.platform !== 'linux' && 'needs Linux',
 }, async () => {
   const kernel = await ownKernel(join(tmpdir(), 'not yet', 'there'), release());
   assert.equal(kernel.memoryBytes, totalmem());

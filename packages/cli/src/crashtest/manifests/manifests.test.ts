@@ -131,7 +131,7 @@ test('crashtest issues the webhook certificates itself, unless the manifests inc
 });
 
 test("mount points for volumes are created in the sandbox's root or in an outer volume, never on the host", {
-  skip: process.platform !== 'linux',
+  skip: process.platform !== 'linux' && 'needs Linux',
 }, (t) => {
   const folder = scratch(t);
   const [root, outer, inner, project] = [

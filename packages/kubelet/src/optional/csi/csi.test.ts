@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import {
@@ -55,7 +54,7 @@ suite('CSI', () => {
   const taken = (from: number) => driver.calls.slice(from).map(({ rpc }) => rpc);
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'csi-'));
+    folder = await mkdtemp('/tmp/csi-'); // the temporary folder of macOS is too long for a socket
     client.seed(Node, { metadata: { name: NODE, uid: 'node' }, spec: {} });
     const registry = new PluginRegistry({
       folder: join(folder, 'plugins_registry'),

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { CSIDriver, PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
@@ -11,7 +10,7 @@ import { startFolderDriver } from './testing/folder-driver.ts';
 const DRIVER = 'folders.example.org';
 
 test("the kubelet mounts a pod's PVC through a registered CSI driver", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'csi-'));
+  const folder = await mkdtemp('/tmp/csi-'); // the temporary folder of macOS is too long for a socket
   const place = { name: DRIVER, kubeletDir: folder, dataDir: join(folder, 'data') };
   const driver = await startFolderDriver({ ...place, nodeId: NODE_NAME, mounts: false });
   const { client, stop } = await startTestKubelet({ rootDir: folder, pluginDir: folder });

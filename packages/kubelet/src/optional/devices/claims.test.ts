@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { ResourceClaim } from '@kubelab/api';
@@ -46,7 +45,7 @@ suite('claims for devices', () => {
     });
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'claims-'));
+    folder = await mkdtemp('/tmp/claims-'); // the temporary folder of macOS is too long for a socket
     const results = ['one', 'two'].map((request) => ({
       driver: DRIVER,
       pool: 'p',

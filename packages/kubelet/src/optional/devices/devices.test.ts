@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, suite, test } from 'node:test';
 import { Node, Pod } from '@kubelab/api';
@@ -48,7 +47,7 @@ suite('device manager', () => {
     (await grantedOptions(await manager.prepare(pod, name))).env;
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'devices-'));
+    folder = await mkdtemp('/tmp/devices-'); // the temporary folder of macOS is too long for a socket
     ended = new Set();
     await startManager();
   });
@@ -143,7 +142,7 @@ suite('devices of a node', () => {
   let plugin: DonglePlugin;
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'devices-'));
+    folder = await mkdtemp('/tmp/devices-'); // the temporary folder of macOS is too long for a socket
     kubelet = await startTestKubelet({ client, pluginDir: folder });
     const place = { folder: join(folder, 'device-plugins'), resource: DONGLE };
     plugin = await startDonglePlugin({ ...place, devices: ['a', 'b'] });
