@@ -29,12 +29,3 @@ export async function diskHint(error: unknown): Promise<string | undefined> {
   const { labHome } = await import('@kubelab/lab');
   return `${hint}. kubelab keeps its files in ${labHome()} and ${tmpdir()}`;
 }
-
-/** Returns a `catch` handler that adds the path to a system error. Node omits it once a file is open. */
-export function naming(path: string): (error: unknown) => never {
-  return (error) => {
-    if (error instanceof Error && 'syscall' in error && !('path' in error))
-      Object.assign(error, { path, message: `${error.message} '${path}'` });
-    throw error;
-  };
-}

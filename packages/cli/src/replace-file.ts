@@ -2,8 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { lstatSync } from 'node:fs';
 import { appendFile, chmod, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { expecting, ifMissing } from '@kubelab/component-base/errors';
-import { naming } from './disk-errors.ts';
+import { expecting, ifMissing, naming } from '@kubelab/component-base/errors';
 
 /**
  * Writes a file with mode 0600 to a path that the user has chosen. A regular file is replaced atomically, and symlinks to it are preserved.

@@ -32,3 +32,12 @@ export const ifMissing = expecting('ENOENT');
 export function harmless(_reason: string): () => undefined {
   return () => undefined;
 }
+
+/** Returns a `catch` handler that adds the path to a system error. Node omits it once a file is open. */
+export function naming(path: string): (error: unknown) => never {
+  return (error) => {
+    if (error instanceof Error && 'syscall' in error && !('path' in error))
+      Object.assign(error, { path, message: `${error.message} '${path}'` });
+    throw error;
+  };
+}

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { rename, rm, writeFile } from 'node:fs/promises';
-import { harmless } from '@kubelab/component-base/errors';
+import { harmless, naming } from '@kubelab/component-base/errors';
 
 /** Reports whether a system call failed. Such an error says nothing about the content of a file. */
 export function isSystemError(error: unknown): error is NodeJS.ErrnoException {
@@ -19,8 +19,7 @@ export async function replaceFile(
     await rename(draft, path);
   } catch (error) {
     await rm(draft, { force: true }).catch(harmless('the first error is reported'));
-    if (isSystemError(error) && error.path === undefined) error.message += ` '${path}'`;
-    throw error;
+    naming(path)(error);
   }
 }
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
-import { attempt, harmless } from '@kubelab/component-base';
+import { attempt, harmless, naming } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { EXACT, HARMLESS } from '@kubelab/lab/folder';
 import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images';
@@ -21,7 +21,6 @@ import {
   membersOf,
 } from '@kubelab/lab/plan';
 import { extract } from 'tar-stream';
-import { naming } from '../disk-errors.ts';
 
 /**
  * A backup is a gzipped tar file, so the gzip checksum detects corruption. It contains this header, the etcd snapshot, and the lab's

@@ -3,13 +3,12 @@ import { createWriteStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
-import { errorMessage, hasCode } from '@kubelab/component-base';
+import { errorMessage, hasCode, naming } from '@kubelab/component-base';
 import type { DriverLab } from '@kubelab/lab';
 import { gatewayAccess } from '@kubelab/lab/folder';
 import { inside, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { StoreGateway } from '@kubelab/lab/saves';
 import { kubelabCommand } from '@kubelab/lab/self';
-import { naming } from '../disk-errors.ts';
 
 const SILENCE_MS = 30_000;
 /**

@@ -3,12 +3,11 @@ import { access, chmod, chown, copyFile, mkdir, readFile, stat, symlink, writeFi
 import { homedir, hostname } from 'node:os';
 import { delimiter, dirname, join, resolve, sep } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { expecting, hasCode } from '@kubelab/component-base/errors';
+import { expecting, hasCode, naming } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { readText } from '@kubelab/component-base/text';
 import { type DriverLab, labHome } from '@kubelab/lab';
 import { type LabPlan, machineName } from '@kubelab/lab/plan';
-import { naming } from '../disk-errors.ts';
 import { ownStream, replaceFile } from '../replace-file.ts';
 import type { Kubeconfig } from './kubeconfig-text.ts';
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';
 import { chmod, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { attempt, expecting, harmless, ifMissing } from '@kubelab/component-base';
+import { attempt, expecting, harmless, ifMissing, naming } from '@kubelab/component-base';
 import { describeLab } from '../core/description.ts';
 import { type LabPlan, machineName } from '../core/plan.ts';
 import { hasCode, replaceFile } from '../files.ts';
@@ -130,7 +130,9 @@ export async function otherClaims(folder: string): Promise<Claim[]> {
 
 async function readClaim(path: string): Promise<Claim | undefined> {
   // Every user can write to the folder, so another user's unreadable entry must not block this lab.
-  const text = await readFile(path, 'utf8').catch(expecting('ENOENT', 'EACCES', 'EISDIR', 'ELOOP'));
+  const text = await readFile(path, 'utf8')
+    .catch(naming(path))
+    .catch(expecting('ENOENT', 'EACCES', 'EISDIR', 'ELOOP'));
   if (text === undefined) return undefined;
   const claim = parseClaim(text);
   if (claim !== undefined && (await isKept(claim.folder, path))) return claim;

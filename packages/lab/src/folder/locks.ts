@@ -2,7 +2,7 @@ import { randomInt, randomUUID } from 'node:crypto';
 import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { expecting, harmless, ifMissing } from '@kubelab/component-base/errors';
+import { expecting, harmless, ifMissing, naming } from '@kubelab/component-base/errors';
 import { startTimeOf } from '../processes/start-time.ts';
 import { claimsPathOf } from './claims.ts';
 
@@ -60,6 +60,7 @@ async function takeLock(
   const identity = `${process.pid}\n${await startTimeOf(process.pid)}`;
   for (let attempt = 0; ; attempt++) {
     await writeFile(`${own}.new`, identity)
+      .catch(naming(own))
       .then(() => rename(`${own}.new`, own))
       .catch(async (error: unknown) => {
         await rm(`${own}.new`, { force: true });
@@ -77,7 +78,7 @@ async function otherHolder(prefix: string, own: string, activity: Activity): Pro
   for (const name of await readdir(dirname(prefix))) {
     const path = join(dirname(prefix), name);
     if (path === own || !name.startsWith(basename(prefix)) || !name.endsWith(`.${activity}`)) continue;
-    const text = await readFile(path, 'utf8').catch(ifMissing);
+    const text = await readFile(path, 'utf8').catch(naming(path)).catch(ifMissing);
     if (text === undefined) continue;
     const [pid, start] = text.split('\n');
     if (start !== undefined && start === (await startTimeOf(Number(pid)))) return Number(pid);
