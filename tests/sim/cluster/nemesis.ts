@@ -38,9 +38,12 @@ export function nemesis(world: World, cluster: Cluster, state: State, user: User
 
   /** Calls `strike` when etcd commits one of the next writes, before anybody has learned of that write. */
   async function atWrite(strike: (commit: Commit) => Promise<void> | void): Promise<void> {
-    let left = world.random.int(world.pick([4, 12, 30]));
+    // Most writes report a status, so half of the faults wait for one of the others.
+    const skipsStatus = world.chance(0.5);
+    let left = world.random.int(world.pick(skipsStatus ? [3, 8] : [4, 12, 30]));
     let struck: Promise<void> | void = undefined;
     const listener = (commit: Commit) => {
+      if (skipsStatus && commit.caller?.request.path.endsWith('/status') === true) return;
       if (commit.caller !== undefined && !isPeriodic(commit) && left-- === 0) struck = strike(commit);
     };
     etcd.listeners.add(listener);
@@ -102,6 +105,35 @@ export function nemesis(world: World, cluster: Cluster, state: State, user: User
       atWrite((commit) => {
         tell(commit.server);
         commit.losesResponse = true;
+      }),
+    async 'failing writes'(tell) {
+      const ms = world.between(500, 8000);
+      tell('a third of them, before or after the commit,', ms);
+      const fails = (write: Pick<Commit, 'ops' | 'caller'>) => {
+        const { client = 'user', request } = write.caller ?? {};
+        if (client === 'user' || isPeriodic(write) || !world.chance(0.18)) return false;
+        world.note('FAULT', `${client} gets an error for: ${request?.verb} ${request?.path}`);
+        return true;
+      };
+      const listener = (commit: Commit) => void (commit.losesResponse ||= fails(commit));
+      etcd.vetoes.add(fails);
+      etcd.listeners.add(listener);
+      await world.sleep(ms);
+      etcd.vetoes.delete(fails);
+      etcd.listeners.delete(listener);
+    },
+    // The writer keeps acting on a cache that does not show its own write.
+    'late watch after a write': (tell) =>
+      atWrite(async ({ caller }) => {
+        const resource = /\/v1\/(?:namespaces\/[^/]+\/)?([^/]+)/.exec(caller?.request.path ?? '')?.[1];
+        if (caller === undefined || resource === undefined) return;
+        const { name } = named(caller.client) ?? leader('kube-controller-manager');
+        const [ms, isLost] = [world.between(100, 12_000), world.chance(0.4)];
+        tell(`${resource} in ${name}${isLost ? ', with a lost response,' : ''}`, ms);
+        network.block(resource, name, ms);
+        caller.losesResponse = isLost;
+        if (isLost) caller.connection.reset();
+        await world.sleep(ms);
       }),
     'late watch': delayWatch(false),
     'expired watch': delayWatch(true),
@@ -169,7 +201,10 @@ export function nemesis(world: World, cluster: Cluster, state: State, user: User
       node.powerOn();
     },
   };
-  const chosen = Array.from({ length: 6 }, () => world.pick(Object.entries(faults)));
+  const all = Object.entries(faults);
+  // Faults that hit a write reach the most error handling, so they are chosen twice as often.
+  const weighted = [...all, ...all.filter(([name]) => name.includes('write'))];
+  const chosen = Array.from({ length: 6 }, () => world.pick(weighted));
   return (): Promise<void> => {
     const [name, inject] = world.pick(chosen);
     return inject((target, ms) =>

@@ -100,8 +100,8 @@ async function killNodes(
   rounds: number,
   recoveriesMs: number[],
 ): Promise<void> {
-  const { nodeStartupGraceMs, unreachableToleration } = cluster.clocks;
-  const limitMs = nodeStartupGraceMs + unreachableToleration * 1000 + 5000;
+  const { nodeMonitorGraceMs, unreachableToleration } = cluster.clocks;
+  let limitMs = 1.5 * nodeMonitorGraceMs + unreachableToleration * 1000;
   const replicas = 3;
   const serving = () => state.all(Pod).filter((pod) => isPodReady(pod) && !pod.metadata.deletionTimestamp);
   const load = ({ name }: { name: string }) => serving().filter(({ spec }) => spec.nodeName === name).length;
@@ -125,6 +125,8 @@ async function killNodes(
     await world.sleep(world.between(0, 4000));
     if (world.chance(0.2)) {
       // On a small machine, starting a node can stall the whole lab for a moment.
+      // The grace period may then grow to a minute, by design.
+      limitMs = 75_000 + unreachableToleration * 1000;
       const ms = world.between(200, 1500);
       world.announce('FAULT', 'stall', `etcd for ${Math.round(ms)} ms`);
       for (const { name } of cluster.apiservers) cluster.network.block(name, 'etcd', ms);

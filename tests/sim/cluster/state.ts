@@ -20,7 +20,8 @@ const PERIODIC = /^(compact_rev_key|\/registry\/(leases|masterleases|events)\/)/
 const UNREAD = /^(compact_rev_key|\/registry\/(leases\/kube-node|masterleases|events|ranges|(cluster)?role))/;
 const NOISE = /^(managedFields|resourceVersion|generation|last\w+Time|\w+ID|\w+At|observedGeneration)$/;
 
-export const isPeriodic = ({ ops }: Commit): boolean => ops.every(({ key }) => PERIODIC.test(key));
+export const isPeriodic = ({ ops }: Pick<Commit, 'ops'>): boolean =>
+  ops.every(({ key }) => PERIODIC.test(key));
 
 export function nameOf({ kind, metadata: { namespace, name } }: KubeObject): string {
   return `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;

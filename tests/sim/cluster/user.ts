@@ -1,4 +1,5 @@
 import {
+  ConfigMap,
   CronJob,
   DaemonSet,
   Deployment,
@@ -31,12 +32,19 @@ export class User {
   readonly #cluster: Cluster;
   readonly #state: State;
   readonly #manifests: Manifest[];
+  /** Pods that a deposed leader created for a Job that had finished. Kubernetes leaves them running. */
+  readonly #strays = new Set<string>();
   #version = 1;
 
   constructor(world: World, cluster: Cluster, state: State) {
     this.#world = world;
     this.#cluster = cluster;
     this.#state = state;
+    state.on(Pod, ({ before, object: { metadata } }) => {
+      const owner = state.byUid.get(metadata.ownerReferences?.[0]?.uid ?? '') as Job | undefined;
+      if (before === undefined && owner?.kind === Job.kind && owner.status?.conditions?.length)
+        this.#strays.add(metadata.uid);
+    });
     const choices = [...Object.keys(WORKLOADS), 'Deployment', 'StatefulSet', 'Job'];
     const kinds = new Set([world.pick(choices), world.pick(choices), world.pick(choices)]);
     const late = {
@@ -93,6 +101,20 @@ export class User {
       await world.sleep(world.pick([0, 50, 3000]));
       if (world.chance(0.7)) await this.apply();
     });
+    // Like an operator, which gives its objects an owner that the garbage collector may not have seen yet.
+    const attach = async () => {
+      await deletePod();
+      await world.sleep(world.between(0, 1000));
+      const pod = this.#state.all(Pod, NAMESPACE).at(-1);
+      if (pod === undefined) return;
+      const ownerReferences = [
+        { apiVersion: 'v1', kind: 'Pod', name: pod.metadata.name, uid: pod.metadata.uid },
+      ];
+      const metadata = { generateName: 'note-', namespace: NAMESPACE, ownerReferences };
+      await this.#send('create a dependent', `of ${nameOf(pod)}`, (client) =>
+        client.create(ConfigMap, { metadata }),
+      );
+    };
     const rare = world.pick([() => this.#deleteNamespace(), () => this.apply()]);
     await world.pick([
       scale,
@@ -100,7 +122,8 @@ export class User {
       rollOut,
       rollOut,
       deletePod,
-      deletePod,
+      attach,
+      attach,
       remove,
       remove,
       rare,
@@ -115,6 +138,8 @@ export class User {
     for (const node of state.all(Node))
       if (node.spec.unschedulable === true)
         await this.#patch('uncordon', Node, node, { unschedulable: null });
+    for (const pod of state.all(Pod))
+      if (this.#strays.has(pod.metadata.uid)) await this.#delete('delete a stray pod', Pod, pod);
     for (const job of state.all(CronJob))
       if (job.spec.suspend !== true) await this.#patch('suspend', CronJob, job, { suspend: true });
     for (const limits of state.all(ResourceQuota))

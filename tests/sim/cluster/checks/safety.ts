@@ -51,6 +51,11 @@ function checkStatefulPods(world: World, state: State, nodes: readonly SimNode[]
 }
 
 function checkPods(state: State): void {
+  state.on(Pod, (change) => {
+    const client = change.caller?.client ?? '';
+    require(!client.startsWith('node-') || !beginsDeletion(change), 'unasked-deletion', () =>
+      `${client} deleted ${nameOf(change.object)}, which was not terminating`);
+  });
   state.on(Pod, ({ before, after }) => {
     if (before === undefined || after === undefined) return;
     const { nodeName = after.spec.nodeName } = before.spec;

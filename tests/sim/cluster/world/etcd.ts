@@ -23,6 +23,8 @@ const TIMEOUT_MS = 10_000;
 export class Etcd {
   readonly memory = new MemoryStore();
   readonly listeners = new Set<(commit: Commit) => void>();
+  /** A transaction fails without any effect if one of these functions returns true for its keys. */
+  readonly vetoes = new Set<(write: Pick<Commit, 'ops' | 'caller'>) => boolean>();
   readonly #run: Run;
   readonly #network: Network;
   readonly #leaseEnds = new Map<string, number>();
@@ -86,6 +88,9 @@ export class Etcd {
   }
 
   async #txn(request: TxnRequest, server: string, caller?: Caller) {
+    for (const veto of this.vetoes)
+      if (veto({ ops: request.success, caller }))
+        throw new StoreError('unknown', 'etcdserver: leader changed');
     const result = await this.memory.txn(request);
     if (!result.succeeded) return result;
     const { revision } = result;
