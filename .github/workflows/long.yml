@@ -32,3 +32,18 @@ jobs:
           init-shell: none
       - run: ./kubelab version
       - run: sudo --preserve-env=CI env "PATH=$PATH" npm run test:long
+
+  simulation:
+    name: New seeds of the cluster simulation
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          cache: npm
+      - run: ./kubelab version
+      - run: npm run sim:cluster -- --seeds "$((GITHUB_RUN_NUMBER * 5000 + 1))-$((GITHUB_RUN_NUMBER * 5000 + 5000))"

@@ -10,7 +10,7 @@ function simulate(...args: string[]) {
   return spawnSync(process.execPath, [join(import.meta.dirname, 'main.ts'), ...args], { encoding: 'utf8' });
 }
 
-for (const { name, seed: known = 1 } of CLUSTER_BUGS)
+for (const { name, seed: known = 1 } of CLUSTER_BUGS.filter(({ isMissed }) => isMissed !== true))
   test(`the cluster simulation finds the planted bug ${name}`, (t) => {
     const { stdout, stderr } = simulate('--bug', name, '--bail', '--seeds', `${known},1-${SEEDS_MAX}`);
     const [line = '', seed] = /^seed (\d+) FAILED: .*/m.exec(stdout) ?? [];

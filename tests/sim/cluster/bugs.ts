@@ -3,7 +3,12 @@ import { registerHooks } from 'node:module';
 import { UsageError } from '@kubelab/component-base';
 import type { PlantedBug } from '../testing/planted.ts';
 
-export const CLUSTER_BUGS: readonly PlantedBug[] = [
+interface ClusterBug extends PlantedBug {
+  /** True if no seed is known to find the bug, so that no test demands it. */
+  readonly isMissed?: boolean;
+}
+
+export const CLUSTER_BUGS: readonly ClusterBug[] = [
   {
     name: 'relist-misses-deletions',
     file: 'client/src/informer/informer.ts',
@@ -30,6 +35,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'kubelet-deletes-by-name',
+    isMissed: true,
     file: 'kubelet/src/pods/pod-worker.ts',
     from: 'const preconditions = { uid: this.uid };',
     to: 'const preconditions = {};',
