@@ -532,7 +532,8 @@ const STORAGE_AND_NETWORK: Record<string, Case> = {
   'service-selector': {
     given: [pod(), service({ selector: { app: 'nobody' } })],
     ask: 'svc/x',
-    answer: /no pod has the labels that it selects\.\n.*app=nobody.*\nNext: Correct the selector/,
+    answer:
+      /no pod has the labels that it selects\.\n.*app=nobody.*\n.*x has app=x instead.*\nNext: Correct the selector/,
     fix: ['k set selector svc/x app=x'],
   },
   'service-workload': {

@@ -162,7 +162,7 @@ export const GATEWAY_CASES: Record<string, Case> = {
     given: [listening(1), web, gateway(), route()],
     ask: 'httproute/x',
     answer:
-      /HTTPRoute x cannot reach a backend\. .* fails its readiness probe\.\n {2}Service x has no endpoints because its pods are not ready/,
+      /HTTPRoute x cannot reach a backend\. .* fails its readiness probe\. .*\n {2}Service x has no endpoints because its pods are not ready/,
     fix: [...recreate(listening(8080)), responds()],
   },
   'backend-scaled-down': {

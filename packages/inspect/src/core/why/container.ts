@@ -1,6 +1,7 @@
 /** Explains why a container in a pod is not ready. */
-import { type ContainerStateTerminated, type ContainerStatus, getCondition, type Pod } from '@kubelab/api';
+import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
+import { getCondition } from '@kubelab/api/conditions';
 import { PATIENCE_MS } from './elapsed.ts';
 import {
   because,
