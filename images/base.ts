@@ -70,6 +70,7 @@ const MACHINE: BaseSources = {
 
 /** Reports whether the engine has the image, and not just a copy for another architecture. */
 async function hasNative(image: string): Promise<boolean> {
+  // After any failure, the image is pulled or built, which reports a problem with the engine.
   const found = await tryRun(['docker', 'image', 'inspect', '--format={{.Architecture}}', image]);
   if (found === undefined) return false;
   // podman's own client does not have this field.

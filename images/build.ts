@@ -55,6 +55,7 @@ async function chooseBase(): Promise<string> {
 async function removeSuperseded(base: string): Promise<void> {
   // Keep untagged images for a day, because the classic builder uses them as its cache.
   const filters = ['--filter', 'label=kubelab.image', '--filter', 'until=24h'];
+  // The build has succeeded. Whatever these commands fail to remove is tried again after the next one.
   await tryRun(['docker', 'image', 'prune', '--force', ...filters]);
   const bases = await tryRun(['docker', 'images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab-base']);
   for (const name of bases?.split('\n') ?? [])

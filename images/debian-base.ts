@@ -55,6 +55,7 @@ export async function addNode(prefix: string, folder: string, node: string): Pro
   await mkdir(join(prefix, 'bin'));
   // npm is downloaded, because the machine's own copy may depend on other packages of its distribution.
   const words = ['npm', 'pack', NPM, '--pack-destination', folder, '--fetch-retries=0', '--silent'];
+  // npm is silent here, so a failure has no details to add to the error below.
   const packed = await tryRun(['timeout', String(NPM_MS / 1000), ...words]);
   if (packed === undefined) throw new Error('the npm registry is not responding');
   await run(['tar', '-xzf', join(folder, packed.trim()), '--strip-components=1', '-C', npm]);
@@ -69,6 +70,7 @@ export async function addNode(prefix: string, folder: string, node: string): Pro
  */
 async function findMmdebstrap(folder: string): Promise<string> {
   if (!existsSync(KEYRING)) throw new Error('mmdebstrap and debian-archive-keyring are not installed');
+  // A broken mmdebstrap is treated like a missing one. A failed download is reported below.
   if ((await tryRun(['mmdebstrap', '--version'])) !== undefined) return 'mmdebstrap';
   await tryRun(['env', '-C', folder, 'apt-get', 'download', 'mmdebstrap']);
   const file = (await readdir(folder)).find((name) => name.endsWith('.deb'));
@@ -82,6 +84,7 @@ async function sources(): Promise<string[]> {
   const [main, security] = await Promise.all(
     ['Debian', 'Debian-Security'].map(async (label) => {
       const words = ['apt-get', 'indextargets', '--format', '$(REPO_URI)', `Label: ${label}`];
+      // If apt cannot list its mirrors, the default mirror is used.
       return (await tryRun(words))?.split('\n').find((uri) => /^https?:/.test(uri));
     }),
   );

@@ -5,7 +5,7 @@ import { expecting } from '@kubelab/component-base/errors';
 import { seenFromVm } from '../packages/lab/src/core/proxies.ts';
 import { engineKind } from '../packages/lab/src/drivers/docker/probe.ts';
 import { privateAuthorities } from '../packages/lab/src/folder/authorities.ts';
-import { tryRun } from '../packages/lab/src/run.ts';
+import { failingWith, NOT_INSTALLED, run } from '../packages/lab/src/run.ts';
 
 /** The settings that npm needs during the image build to reach the same registry as on this machine. */
 export interface NpmSettings {
@@ -17,7 +17,7 @@ export interface NpmSettings {
 const TAKEN = /^(registry|@[^:]+:registry|proxy|https-proxy|noproxy|strict-ssl)$/;
 
 export async function readNpmSettings(): Promise<NpmSettings> {
-  const listed = await tryRun(['npm', 'config', 'list', '--json']);
+  const listed = await run(['npm', 'config', 'list', '--json']).catch(failingWith(NOT_INSTALLED));
   const config = JSON.parse(listed ?? '{}') as Record<string, unknown>;
   // Like npm, skip the files that this user may not read.
   const read = async (path: string) =>

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { imageConfig } from '@kubelab/lab/images';
-import { findProgram, run, tryRun } from '@kubelab/lab/processes';
+import { failingWith, findProgram, NOT_INSTALLED, run } from '@kubelab/lab/processes';
 import { type Pack, pack } from 'tar-stream';
 import { APPLETS_PROGRAM, wgetFiles } from './wget-timeout.ts';
 
@@ -85,7 +85,10 @@ async function findContents(): Promise<Contents> {
 
 /** Returns the shared libraries that a program needs. `ldd` fails for a statically linked program, so the result is then empty. */
 async function librariesOf(program: string): Promise<string[]> {
-  const lines = (await tryRun(['ldd', program])) ?? '';
+  const lines =
+    (await run(['ldd', program]).catch(
+      failingWith(NOT_INSTALLED, /not a (valid )?dynamic|^exit 1$|exited with unknown/i),
+    )) ?? '';
   // With musl and newer versions of glibc, `ldd` prints the dynamic loader as "path => path". Programs look for the loader at the first
   // path.
   return [...lines.matchAll(/(?<=^\s*|=> )\/.*?(?= => | \(0x)/gm)].map(([path]) => join(path));

@@ -20,6 +20,7 @@ const RENAMED: Readonly<Record<string, string>> = { busybox: 'busybo~', wget: 'w
  * BusyBox in which the `wget` and `busybox` applets are renamed.
  */
 export async function wgetFiles(busybox: string, applets: readonly string[]): Promise<Map<string, Buffer>> {
+  // Without the help text, wget is replaced by the script, which works with any BusyBox.
   const help = (await tryRun(['/bin/sh', '-c', '"$0" wget --help 2>&1 || true', busybox])) ?? '';
   if (!applets.includes('wget') || help.includes('-T SEC')) return new Map();
   const program = await readFile(busybox);

@@ -24,6 +24,7 @@ export function findFilterTool(): Promise<string | undefined> {
 
 async function findVariant(program: string, trial: (tool: string) => string[]): Promise<string | undefined> {
   for (const tool of iptablesVariants(program)) {
+    // A variant that fails the trial is unusable, whatever the reason.
     if ((await tryRun(trial(tool))) !== undefined) return tool;
   }
   return undefined;

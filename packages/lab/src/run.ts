@@ -65,7 +65,22 @@ export function run(words: readonly string[], input?: string, timeoutMs?: number
   });
 }
 
-/** Like `run`, but returns undefined if the program fails. */
+export const NOT_INSTALLED = /^spawn .* ENOENT$/;
+
+/**
+ * Returns a `catch` handler for `run` or `docker`. It turns a failure into undefined if the program's error
+ * output matches a pattern, and rethrows all others. A silent failure is matched as "exit N".
+ */
+export function failingWith(...patterns: [RegExp, ...RegExp[]]): (error: unknown) => undefined {
+  return (error) => {
+    const failure = error instanceof Error ? (error.cause ?? error) : error;
+    if (!(failure instanceof CommandError) || failure.isTimeout) throw error;
+    const output = failure.stderr.trim() || `exit ${failure.code}`;
+    if (!patterns.some((pattern) => pattern.test(output))) throw error;
+  };
+}
+
+/** Like `run`, but returns undefined on any failure. Say in a comment why that is safe, or use `failingWith`. */
 export async function tryRun(words: readonly string[], input?: string): Promise<string | undefined> {
   try {
     return await run(words, input);

@@ -53,5 +53,6 @@ export async function endPodsOf(lab: OpenLab, node: MemberPlan): Promise<void> {
   // If several nodes share a process, a signal would shut down all of them, so ask the supervisor to stop only this node.
   if (node.process !== undefined)
     await askSupervisor(lab.folder.socket, { op: 'power-off', member: node.name });
+  // If this fails, the pods only lose their grace period: they end when the node stops.
   else await tryRun(await lab.driver.shellCommand(lab, node, words));
 }

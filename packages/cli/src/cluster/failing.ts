@@ -94,6 +94,7 @@ export class FailingMembers {
     for (const [host = '', members] of Map.groupBy(down, (member) => member.host)) {
       const node = findMember(plan, host);
       if (node === undefined || states.get(host)?.state !== 'running') continue;
+      // The log only serves to fail early. Without it, the caller keeps waiting until its deadline.
       const log = (await tryRun(await driver.logCommand(lab, node, false))) ?? '';
       // On a node that was already running, a pod's last failure may be minutes old, because the kubelet backs off.
       const entries = entriesSince(

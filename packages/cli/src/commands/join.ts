@@ -13,7 +13,7 @@ import {
   writeClaim,
   writeNodeFiles,
 } from '@kubelab/lab/folder';
-import { networkNames, tryNode } from '@kubelab/lab/netns';
+import { ifNoLink, networkNames, tryNode } from '@kubelab/lab/netns';
 import {
   DRIVER_NAMES,
   type DriverName,
@@ -28,7 +28,7 @@ import {
   planJoined,
   withGaps,
 } from '@kubelab/lab/plan';
-import { tryRun } from '@kubelab/lab/processes';
+import { failingWith, NOT_INSTALLED, run } from '@kubelab/lab/processes';
 import { apiClient } from '../cluster/clients.ts';
 import { COMMON, defineCommand } from '../command.ts';
 import { oneOf } from '../core/flag-values.ts';
@@ -178,10 +178,10 @@ async function requireNamespaces(): Promise<readonly Gap[]> {
 /** Reports whether the joined lab's network is on this machine. */
 async function hasNetworkOf(joined: JoinInfo): Promise<boolean> {
   const { switch: bridge, uplink } = networkNames({ ...joined, name: joined.lab });
-  const namespaces = (await tryRun(['ip', 'netns', 'list'])) ?? '';
+  const namespaces = (await run(['ip', 'netns', 'list']).catch(failingWith(NOT_INSTALLED))) ?? '';
   return (
     namespaces.split('\n').some((line) => line.split(' ')[0] === bridge) &&
-    (await tryRun(['ip', 'link', 'show', uplink])) !== undefined
+    (await run(['ip', 'link', 'show', uplink]).catch(ifNoLink)) !== undefined
   );
 }
 

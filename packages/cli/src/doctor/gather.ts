@@ -26,7 +26,7 @@ import {
   PROXY_VARIABLES,
   type RunningEngine,
 } from '@kubelab/lab/plan';
-import { run, tryRun } from '@kubelab/lab/processes';
+import { run } from '@kubelab/lab/processes';
 import { nameFlag } from '../core/text.ts';
 import type { Facts, FirewallFacts } from './core/facts.ts';
 import { engineKernel, ownKernel } from './kernel.ts';
@@ -102,8 +102,8 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
       leavesMs: expiry.leavesMs - Date.now(),
       authoritiesMs: expiry.authoritiesMs - Date.now(),
     },
-    engineMtu: used && (await networkMtu('bridge')),
-    labMtu: used && plan && lab?.managesMembers ? await networkMtu(networkName(plan)) : undefined,
+    engineMtu: used && (await mtuOf('bridge')),
+    labMtu: used && plan && lab?.managesMembers ? await mtuOf(networkName(plan)) : undefined,
   };
 }
 
@@ -123,6 +123,10 @@ function ask(...words: readonly string[]): Promise<string | undefined> {
   return run(words, undefined, ANSWER_MS).catch(harmless('the report shows the program as unavailable'));
 }
 
+function mtuOf(network: string): Promise<number | undefined> {
+  return networkMtu(network).catch(harmless('the rest of the report is still useful'));
+}
+
 async function versionOf(...words: readonly string[]): Promise<string | undefined> {
   return /v?\d+\.\d+\.\d+/.exec((await ask(...words)) ?? '')?.[0];
 }
@@ -131,7 +135,7 @@ async function netnsFacts(): Promise<Facts['netns']> {
   const probe = await tryNode();
   if (probe.ok || probe.missing === undefined) return probe;
   // `up` can only install packages with apt.
-  return (await tryRun(['apt-get', '--version'])) === undefined ? { ok: false, why: probe.why } : probe;
+  return (await ask('apt-get', '--version')) === undefined ? { ok: false, why: probe.why } : probe;
 }
 
 function kernelFacts(engine: RunningEngine | undefined, home: string): Promise<Facts['kernel']> {

@@ -46,6 +46,7 @@ function parseKernel(text: string): KernelFacts {
 
 /** Collects information about this machine's kernel, and the free disk space in `folder`. */
 export async function ownKernel(folder: string, release: string): Promise<KernelFacts> {
+  // If the script fails, its facts stay unknown, and the rest of the report is still useful.
   const text = await tryRun(['sh', '-c', SCRIPT, 'sh', folder]);
   const missing = await missingModules(`/lib/modules/${release}`);
   return {
@@ -66,8 +67,10 @@ async function isConfined(): Promise<boolean> {
  * available once kubelab's image exists.
  */
 export async function engineKernel({ info }: RunningEngine): Promise<KernelFacts> {
+  // Without an image, the facts come from the engine's own description below.
   const [image] = (await tryDocker('images', '--quiet', 'kubelab'))?.split('\n') ?? [];
   const options = ['--rm', '--network', 'none', '--entrypoint', 'sh'];
+  // The same applies if the container fails.
   const text = image ? await tryDocker('run', ...options, image, '-c', SCRIPT, 'sh', '/') : undefined;
   if (text !== undefined) return parseKernel(text);
   const limits = Object.entries({ cpu: info.CpuCfsQuota, memory: info.MemoryLimit, pids: info.PidsLimit });

@@ -28,6 +28,7 @@ async function rangesOf(file: string, command: readonly string[], owners: readon
     (await readFile(file, 'utf8').catch(expecting('ENOENT', 'EACCES'))) ?? '',
     owners,
   );
+  // `getsubids` reports an error and a user without ranges alike. In both cases, the file decides.
   const counts = [...((await tryRun(command)) ?? '').matchAll(/ (\d+)$/gm)].map(([, count]) => Number(count));
   return { ...ofFile, count: Math.max(ofFile.count, sum(counts)) };
 }

@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import type { OpenLab } from '@kubelab/lab';
 import { type MemberPlan, membersOf } from '@kubelab/lab/plan';
-import { tryRun } from '@kubelab/lab/processes';
+import { failingWith, NOT_INSTALLED } from '@kubelab/lab/processes';
+import { docker, NO_SUCH_OBJECT } from '@kubelab/lab/docker';
 import { findCluster } from './clusters.ts';
 
 export interface ImagesToLoad {
@@ -20,9 +21,12 @@ export async function dockerImagesToLoad(
   if (images.length === 0) throw new Error('a list of image names is required');
   // Opening the cluster also configures `docker` to use the cluster's container engine.
   const lab = await findCluster(cluster);
-  for (const image of images)
-    if ((await tryRun(['docker', 'image', 'inspect', '--format', '{{.Id}}', '--', image])) === undefined)
-      throw new Error(`image: "${image}" not present locally`);
+  for (const image of images) {
+    const id = await docker('image', 'inspect', '--format', '{{.Id}}', '--', image).catch(
+      failingWith(NO_SUCH_OBJECT, NOT_INSTALLED, /invalid reference/),
+    );
+    if (id === undefined) throw new Error(`image: "${image}" not present locally`);
+  }
   return { ...target(lab, cluster, nodes), sources: [...new Set(images)].map((image) => ({ image })) };
 }
 

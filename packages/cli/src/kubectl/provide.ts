@@ -63,6 +63,7 @@ export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<s
 
 /** Returns the client version of the kubectl at `path`, or undefined if it does not run on this machine. */
 async function versionOf(path: string): Promise<string | undefined> {
+  // A kubectl that cannot print its version is unusable, whatever the reason.
   return /v\d+\.\d+\.\d+/.exec((await tryRun([path, 'version', '--client'])) ?? '')?.[0];
 }
 
@@ -74,6 +75,7 @@ async function copyFromImage(lab: OpenLab, target: string): Promise<boolean> {
   if (process.platform !== 'linux' || !describeDriver(lab.plan.driver).needsEngine) return false;
   const [container] = [...(await lab.driver.status(lab)).values()].flatMap((each) => each.container ?? []);
   for (const path of container === undefined ? [] : IMAGE_PATHS) {
+    // After any failure, the caller tries its other sources, and reports it if none has kubectl.
     if ((await tryRun(['docker', 'cp', '--follow-link', `${container}:${path}`, target])) !== undefined)
       return true;
   }

@@ -22,6 +22,7 @@ export async function offerPackages(
   missing: readonly string[],
   others?: readonly string[],
 ): Promise<void> {
+  // Without a working apt, the caller reports the missing tools.
   if ((await tryRun(['apt-get', '--version'])) === undefined) return;
   if (!mayInstall && report.ask !== undefined) {
     report.info(`To run containers, kubelab needs ${missing.join(', ')}.`);
@@ -47,6 +48,7 @@ export async function installPackages(out: Output, others?: readonly string[]): 
   out.write(title);
   // Stale package lists may still work, so a failed update is only reported if the installation fails too.
   const update = await apt(['update'], (_, share) => show(Math.floor(10 * share)));
+  // Older releases have no such package. Any other problem with apt also fails the installation.
   const packages = others ?? packagesFor(await tryRun(['apt-cache', 'show', 'docker-cli']));
   // --no-remove keeps apt from uninstalling a conflicting container engine.
   const words = ['install', '-y', '--no-install-recommends', '--no-remove', ...packages];

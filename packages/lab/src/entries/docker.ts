@@ -8,7 +8,7 @@ export {
 } from '../drivers/docker/containers.ts';
 export { engineGaps, threadedObstacle } from '../drivers/engine-gaps.ts';
 export { DockerDriver } from '../drivers/docker/driver.ts';
-export { docker, tryDocker } from '../drivers/docker/engine.ts';
+export { docker, NO_SUCH_OBJECT, tryDocker } from '../drivers/docker/engine.ts';
 export { ensureImage, removeImages } from '../drivers/docker/image.ts';
 export { kindNetworkObstacle } from '../drivers/docker/kind-network.ts';
 export { useEngineOf } from '../drivers/docker/lab-engine.ts';

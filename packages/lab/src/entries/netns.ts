@@ -1,6 +1,6 @@
 /** The network namespaces, links and routes of the `netns` driver. */
 export { keepHostRoutes } from '../drivers/netns/host-routes.ts';
 export { type NetnsProbe, probeNetns, tryNode } from '../drivers/netns/probe.ts';
-export { applyLinks } from '../drivers/netns/links.ts';
+export { applyLinks, ifNoLink } from '../drivers/netns/links.ts';
 export { networkNames } from '../drivers/netns/network.ts';
 export { ALLOWLIST_MARK } from '../drivers/netns/node-spec.ts';

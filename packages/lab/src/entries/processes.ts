@@ -10,6 +10,15 @@ export { rotateLogs } from '../processes/rotate-logs.ts';
 export { spawnProcess } from '../processes/spawn.ts';
 export { watchDeletion } from '../processes/watch-deletion.ts';
 export { startProxy, stopProxy } from '../proxy/control.ts';
-export { areChildrenShielded, outputOf, run, runHere, shieldChildren, tryRun } from '../run.ts';
+export {
+  areChildrenShielded,
+  failingWith,
+  NOT_INSTALLED,
+  outputOf,
+  run,
+  runHere,
+  shieldChildren,
+  tryRun,
+} from '../run.ts';
 export { CRIO_PROGRAMS_FOLDER, findProgram, isProgram, missingTools } from '../tools.ts';
 export { standardUmask } from '../umask.ts';

@@ -24,12 +24,19 @@ const startTimeByProc: StartTimeOf = async (pid) => {
  * change.
  */
 export const startTimeByPs: StartTimeOf = (pid) =>
-  new Promise((resolve) => {
+  new Promise((resolve, reject) => {
     const env = { PATH: `${process.env.PATH}:/bin:/usr/bin`, LC_ALL: 'C', TZ: 'UTC0' };
-    execFile('ps', ['-o', 'stat=', '-o', 'lstart=', '-p', String(pid)], { env }, (error, output) => {
-      const [state = '', ...time] = output.trim().split(/\s+/);
-      resolve(error !== null || state.startsWith('Z') || time.length === 0 ? undefined : time.join(' '));
-    });
+    execFile(
+      'ps',
+      ['-o', 'stat=', '-o', 'lstart=', '-p', String(pid)],
+      { env },
+      (error, output, messages) => {
+        const isUnlisted = error?.code === 1 && messages === '';
+        if (error !== null && !isUnlisted && isRunning(pid)) return reject(error);
+        const [state = '', ...time] = output.trim().split(/\s+/);
+        resolve(error !== null || state.startsWith('Z') || time.length === 0 ? undefined : time.join(' '));
+      },
+    );
   });
 
 export const startTimeOf: StartTimeOf = (pid) =>

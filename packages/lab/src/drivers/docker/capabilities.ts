@@ -35,6 +35,7 @@ export async function runNode(
     const fewer = error instanceof EngineError ? withoutRejected(wanted, error.message) : wanted;
     if (fewer.length === wanted.length) throw error;
     // Remove the container before retrying, because it already exists if the failure came from runc.
+    // If the removal fails, the retry reports that the name is in use.
     await tryDocker('rm', '--force', name);
     await runNode(name, words, run, fewer);
   }

@@ -242,10 +242,11 @@ export class DockerDriver implements Driver {
 
   async lastLines(lab: DriverLab, member: MemberPlan): Promise<readonly string[]> {
     const { plan } = lab;
-    if (isHosted(member))
-      return (await tryRun(await this.logCommand(lab, member, false)))?.split('\n').slice(-50) ?? [];
-    const text = await tryRun(containerLog(plan, member, ['--tail', '50']));
-    return text?.split('\n') ?? [];
+    const words = isHosted(member)
+      ? await this.logCommand(lab, member, false)
+      : containerLog(plan, member, ['--tail', '50']);
+    // The lines only add detail to another failure, which an error here would hide.
+    return (await tryRun(words))?.split('\n').slice(-50) ?? [];
   }
 
   shellCommand(
@@ -329,6 +330,7 @@ export class DockerDriver implements Driver {
     const script = `const {Resolver,lookup}=require('dns').promises;const r=new Resolver({timeout:500,tries:1});
       lookup('${node.name}',4).then((own)=>{r.setServers([own.address]);return r.resolve${family}('${name}')})
       .then(()=>process.exit(0),()=>process.exit(1))`;
+    // After any failure, the caller tries again until its deadline.
     return (await tryDocker('exec', containerName(plan, node), 'node', '-e', script)) !== undefined;
   }
 
@@ -402,6 +404,7 @@ async function startMember(
     // Replace the container if its image or arguments have changed. Also replace it if it fails to start, which happens if its network was
     // removed.
     const isCurrent = container.spec === hash && !pathExists(aside);
+    // Named volumes survive the replacement, and the new container reports a problem that persists.
     if (isCurrent && (await tryDocker('start', container.id)) !== undefined) return;
     if (hostedBy(plan, member.name).some(({ kind }) => kind === 'etcd'))
       await setEtcdFoldersAside(container.id, aside);

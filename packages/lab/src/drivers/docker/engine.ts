@@ -11,6 +11,13 @@ const BUSY_RETRY_MS = 250;
 const NOT_CONNECTED =
   /connect to the Docker (?:daemon|API) at unix:\/\/(.+?)(?:\. Is|;|: dial)|dial unix (.+?): connect: resource temporarily/i;
 
+/** How Docker and podman report a missing container, image or network. */
+export const NO_SUCH_OBJECT =
+  /no such (container|image|network|object)|network (\S+ )?not found|image not known/i;
+/** How `exec` and `kill` fail if the container has stopped, is stopping, or can no longer start processes. */
+export const NOT_RUNNING =
+  /is (not running|paused|restarting)|no such (container|exec)|state improper|stopped (state|container)|OCI runtime|^exit (128|137|143)$/i;
+
 /** An engine error, with a one-sentence message and a hint. */
 export class EngineError extends Error {
   /** True if the engine did not respond at all, in which case retrying is pointless. */
@@ -36,7 +43,7 @@ export async function docker(...words: readonly string[]): Promise<string> {
   }
 }
 
-/** Like `docker`, but returns undefined if the engine rejects the command. */
+/** Like `docker`, but returns undefined if the engine rejects the command. Say in a comment why that is safe. */
 export async function tryDocker(...words: readonly string[]): Promise<string | undefined> {
   try {
     return await docker(...words);

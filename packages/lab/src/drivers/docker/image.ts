@@ -7,7 +7,8 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { expecting } from '@kubelab/component-base/errors';
-import { docker, tryDocker } from './engine.ts';
+import { failingWith } from '../../run.ts';
+import { docker, NO_SUCH_OBJECT, tryDocker } from './engine.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../../../..');
 const REPOSITORY = 'kubelab';
@@ -57,7 +58,8 @@ export async function imageName(): Promise<string> {
 async function build(tell: (line: string) => void, hasSystemd: boolean): Promise<string> {
   const current = await imageName();
   const image = hasSystemd ? current + SYSTEMD_SUFFIX : current;
-  if ((await tryDocker('image', 'inspect', image)) !== undefined) return image;
+  if ((await docker('image', 'inspect', image).catch(failingWith(NO_SUCH_OBJECT))) !== undefined)
+    return image;
   tell(`building the image ${image}`);
   await buildImage(image, tell);
   // Remove outdated images. Docker does not remove an image that a container uses. Images built in the last hour are also kept, because
@@ -67,6 +69,7 @@ async function build(tell: (line: string) => void, hasSystemd: boolean): Promise
     .flatMap(([name = '', age = '']) =>
       BUILT_TAG.test(name) && !name.startsWith(current) && !/second|minute/.test(age) ? [name] : [],
     );
+  // An image that cannot be removed now is tried again after the next build.
   if (older.length > 0) await tryDocker('rmi', ...older);
   return image;
 }
@@ -85,7 +88,8 @@ async function buildImage(image: string, tell: (line: string) => void): Promise<
 export async function removeImages(): Promise<void> {
   // Remove the base image last, because the other images are built on it.
   const own = [...(await listImages(REPOSITORY)), ...(await listImages(`${REPOSITORY}-base`))];
-  if (own.length > 0) await tryDocker('rmi', ...own);
+  for (const image of own)
+    await docker('rmi', image).catch(failingWith(NO_SUCH_OBJECT, /conflict|in use|invalid reference/));
   await docker('image', 'prune', '--force', '--filter', 'label=kubelab.image');
 }
 

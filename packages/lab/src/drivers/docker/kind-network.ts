@@ -25,6 +25,7 @@ export async function ensureKindNetwork(labNetwork: string): Promise<void> {
   if (await exists()) return;
   const mtu = (await networkMtu(labNetwork)) ?? USUAL_MTU;
   const create = ['network', 'create', '--opt', `${MTU_OPTION}=${mtu}`];
+  // The engine may lack IPv6. Any other problem also fails the second attempt.
   await tryDocker(...create, '--ipv6', '--subnet', IPV6_SUBNET, KIND_NETWORK);
   if (await exists()) return;
   await docker(...create, KIND_NETWORK).catch(async (error: unknown) => {

@@ -27,8 +27,8 @@ for (const [title, wayOut, ofEngine, ofLab, runs, made] of cases) {
       ip: `[ "$1" = route ] && echo "$3 dev wg0 table 51820 src 10.2.0.2" || echo '5: wg0: <UP> mtu ${wayOut} qdisc noqueue'`,
       docker: `case "$2 $5" in
         'inspect bridge') echo '${ofEngine}';;
-        inspect*) ${ofLab === undefined ? 'exit 1' : `echo '${ofLab}'`};;
-        rm*) exit ${runs ? 1 : 0};;
+        inspect*) ${ofLab === undefined ? 'echo "network $5 not found" >&2; exit 1' : `echo '${ofLab}'`};;
+        rm*) ${runs ? 'echo "network $3 has active endpoints" >&2; exit 1' : ''};;
         create*) echo "$*" >made;; esac`,
     });
     mkdirSync(join(path, 'pki'));

@@ -1,9 +1,9 @@
 import { USUAL_MTU } from './core/engine.ts';
 import { hasIpv6, memberCidrIpv6 } from '../../core/ip-family.ts';
-import { tryRun } from '../../run.ts';
+import { failingWith, tryRun } from '../../run.ts';
 import type { DriverLab } from '../driver.ts';
 import { networkName } from './containers.ts';
-import { docker, tryDocker } from './engine.ts';
+import { docker, NO_SUCH_OBJECT } from './engine.ts';
 import { labLabels } from './objects.ts';
 
 export const MTU_OPTION = 'com.docker.network.driver.mtu';
@@ -25,7 +25,8 @@ export async function ensureNetwork(lab: DriverLab): Promise<void> {
   if (present !== undefined) {
     // If the network's MTU is too large, remove the network and recreate it. The removal fails if any of the lab's containers is running.
     // Stopped containers join the new network when they start.
-    if (present <= mtu || (await tryDocker('network', 'rm', network)) === undefined) return;
+    const ifInUse = failingWith(/active endpoints|is being used|in use/);
+    if (present <= mtu || (await docker('network', 'rm', network).catch(ifInUse)) === undefined) return;
   }
   await docker(
     'network',
@@ -42,15 +43,19 @@ export async function ensureNetwork(lab: DriverLab): Promise<void> {
 export async function networkMtu(name: string): Promise<number | undefined> {
   // podman accepts Docker's MTU option, but reports it as `mtu`.
   const format = `{{or (index .Options "${MTU_OPTION}") (index .Options "mtu")}}`;
-  const text = await tryDocker('network', 'inspect', '--format', format, name);
+  const text = await docker('network', 'inspect', '--format', format, name).catch(
+    failingWith(NO_SUCH_OBJECT),
+  );
   return text === undefined ? undefined : Number(text) || USUAL_MTU;
 }
 
 /** Returns the interface and MTU of this machine's default route. Only available on Linux. */
 export async function wayOutMtu(): Promise<{ readonly device: string; readonly mtu: number } | undefined> {
+  // The machine may be offline or have no `ip`. Without an answer, the engine's own MTU applies.
   const route = (await tryRun(['ip', 'route', 'get', EXAMPLE_ADDRESS])) ?? '';
   const device = /\bdev (\S+)/.exec(route)?.[1];
   if (device === undefined) return undefined;
+  // The same applies if the device has just disappeared.
   const link = (await tryRun(['ip', 'link', 'show', 'dev', device])) ?? '';
   const mtu = /\bmtu (?:lock )?(\d+)/.exec(`${route} ${link}`)?.[1];
   return mtu === undefined ? undefined : { device, mtu: Number(mtu) };

@@ -3,11 +3,12 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hasCode } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
+import { failingWith } from '../../run.ts';
 import { type LabPlan, machineName } from '../../core/plan.ts';
 import type { LabFolder } from '../../folder/folder.ts';
 import { hasForeignFolder } from '../../folder/owners.ts';
 import type { DriverLab } from '../driver.ts';
-import { docker, tryDocker } from './engine.ts';
+import { docker, NO_SUCH_OBJECT } from './engine.ts';
 import { ensureImage } from './image.ts';
 
 /**
@@ -98,7 +99,11 @@ export async function refuseOtherLabs({ folder, plan }: DriverLab): Promise<void
 
 /** Returns the image that the lab's existing containers use, if any. Reusing it avoids an image build after kubelab was updated. */
 export async function imageInUse(plan: LabPlan): Promise<string | undefined> {
-  return (await tryDocker('inspect', '--format', '{{.Image}}', `${machineName(plan)}-images-1`))?.trim();
+  return (
+    await docker('inspect', '--format', '{{.Image}}', `${machineName(plan)}-images-1`).catch(
+      failingWith(NO_SUCH_OBJECT),
+    )
+  )?.trim();
 }
 
 /** Removes this lab's containers, volumes and networks, and those of an orphaned lab with the same name. Returns how many were removed. */

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { release } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { harmless } from '@kubelab/component-base/errors';
+import { docker } from './engine.ts';
 import {
   ANY_ENGINE,
   type Engine,
@@ -34,6 +35,7 @@ export const THIS_HOST: Host = { platform: process.platform, release: release() 
 /** Identifies the engine. It waits up to `waitMs` for an engine that is starting, and calls `tell` if that takes noticeably long. */
 export async function findEngine(waitMs = ANSWER_MS, tell?: (line: string) => void): Promise<Engine> {
   useNativePlatform();
+  // A client that cannot print its version, such as Docker Desktop's stub in WSL, is as good as none.
   const client = await tryRun(['docker', '--version']);
   const hasPodman = (await missingTools(['podman'])).length === 0;
   if (client === undefined) return readEngine({ hasPodman }, THIS_HOST);
@@ -97,7 +99,7 @@ export interface EngineKind {
 
 export async function engineKind(): Promise<EngineKind> {
   const [version, info] = await Promise.all(
-    ['version', 'info'].map((command) => tryRun(['docker', command, ...AS_JSON])),
+    ['version', 'info'].map((command) => docker(command, ...AS_JSON)),
   );
   const engine = readEngine({ client: '', version, info }, THIS_HOST);
   const isRunning = engine.state === 'running';
@@ -121,6 +123,7 @@ async function askEngine(endMs: number): Promise<EngineAnswers> {
 
 /** Returns the endpoint that the `docker` command uses: DOCKER_HOST if it is set, or else the current context's endpoint. */
 export async function engineEndpoint(): Promise<string | undefined> {
+  // podman and old clients have no contexts. A broken context also fails every other docker command.
   const context = () => tryRun(['docker', 'context', 'inspect', '--format', '{{.Endpoints.docker.Host}}']);
   return process.env.DOCKER_HOST || (await context())?.trim() || undefined;
 }

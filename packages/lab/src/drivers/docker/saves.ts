@@ -2,9 +2,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
+import { failingWith } from '../../run.ts';
 import type { Place } from '../../saves/volume-archive.ts';
 import { CONTAINER_PATHS, SHARED_VOLUMES, WITHOUT_SELINUX_LABEL } from './containers.ts';
-import { docker, tryDocker } from './engine.ts';
+import { docker, NOT_RUNNING } from './engine.ts';
 import { CONTROLLER_SIGNALS } from './shared-container.ts';
 
 /**
@@ -41,13 +42,19 @@ export async function holdContainers(
   if (first === undefined) return () => Promise.resolve();
   // Send the signal with `docker exec`, because `docker kill --signal` would disable the restart policy.
   const signal = (name: string) => docker('exec', first, 'sh', '-c', `kill -s ${name.slice('SIG'.length)} 1`);
-  // Ignore errors from `docker kill`. It fails if one container has just exited, but still kills the others.
-  await (isShared ? signal(CONTROLLER_SIGNALS.kill) : tryDocker('kill', ...containers));
-  return async () => {
+  const release = async () => {
     await Promise.all(
       isShared ? [signal(CONTROLLER_SIGNALS.start)] : containers.map((one) => docker('start', one)),
     );
   };
+  if (isShared) return signal(CONTROLLER_SIGNALS.kill).then(() => release);
+  const kills = await Promise.allSettled(
+    containers.map((one) => docker('kill', one).catch(failingWith(NOT_RUNNING))),
+  );
+  const failed = kills.find((kill) => kill.status === 'rejected');
+  if (failed === undefined) return release;
+  await release();
+  throw failed.reason;
 }
 
 /** Replaces the data of a stopped etcd container with the `member` subfolder of `folder`. */

@@ -1,11 +1,12 @@
 /** Manages the manifests and processes of components that run as static pods inside a node's container. */
+import { failingWith } from '../../run.ts';
 import { componentOf } from '../../core/control-plane-pods.ts';
 import type { MemberKind, MemberPlan } from '../../core/plan.ts';
 import type { DriverLab, StartOptions } from '../driver.ts';
 import { podFiles } from '../pod-files.ts';
 import { placePodFiles, SYSTEM_FOLDERS } from '../static-pods.ts';
 import { HOSTED_PATHS } from './containers.ts';
-import { docker, tryDocker } from './engine.ts';
+import { docker, NOT_RUNNING } from './engine.ts';
 import { IMAGE_PROGRAM } from './image.ts';
 
 export async function placeManifest(
@@ -34,7 +35,10 @@ export async function hostedProcesses(
   node: string,
   members: readonly string[],
 ): Promise<Map<string, HostedProcess>> {
-  const text = members.length === 0 ? '' : await tryDocker('exec', node, 'ps', '-eo', 'pid,stat,args');
+  const text =
+    members.length === 0
+      ? ''
+      : await docker('exec', node, 'ps', '-eo', 'pid,stat,args').catch(failingWith(NOT_RUNNING));
   const found = new Map<string, HostedProcess>();
   for (const line of text?.split('\n') ?? []) {
     const [, pid, state = '', words = ''] = /^\s*(\d+)\s+(\S+)\s+(.*)$/.exec(line) ?? [];

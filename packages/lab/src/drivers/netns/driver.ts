@@ -7,12 +7,12 @@ import { pathExists } from '@kubelab/component-base/path-exists';
 import { findMember, type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
 import { nameOf, otherClaims } from '../../folder/claims.ts';
 import { removeCgroup } from '../../processes/cgroups.ts';
-import { ensureAll, run, tryRun } from '../../run.ts';
+import { ensureAll, failingWith, NOT_INSTALLED, run, tryRun } from '../../run.ts';
 import { DOCKER_SOCKET, type DriverLab, type MemberStatus } from '../driver.ts';
 import { ProcessDriver } from '../process-driver.ts';
 import { moveManifestAway, type OnNode, prepareHosts, refuseToCutPod, staticPodLog } from '../static-pods.ts';
 import { addHostRules, removeHostRules } from './host-firewall.ts';
-import { ensureLink, type LinkEnd } from './links.ts';
+import { ensureLink, ifNoLink, type LinkEnd } from './links.ts';
 import {
   addressCommands,
   namespacesOf,
@@ -94,6 +94,7 @@ export class NetnsDriver extends ProcessDriver {
 
   override async lastLines(lab: DriverLab, member: MemberPlan): Promise<readonly string[]> {
     if (member.host === undefined) return super.lastLines(lab, member);
+    // The lines only add detail to another failure, which an error here would hide.
     const text = await tryRun(await this.logCommand(lab, member, false));
     return text?.split('\n').slice(-100) ?? [];
   }
@@ -131,7 +132,7 @@ export class NetnsDriver extends ProcessDriver {
     const namespace = nodeNamespace(plan, node);
     await killRemainingProcesses(namespace);
     // The kernel removes a deleted namespace's devices in the background, so delete the veth first to free its name on the bridge.
-    await tryRun(['ip', '-n', namespace, 'link', 'delete', 'eth0']);
+    await run(['ip', '-n', namespace, 'link', 'delete', 'eth0']).catch(ifNoLink);
     await deleteNamespace(namespace);
     await ensureAll(nodeCommands(plan, node));
   }
@@ -209,7 +210,7 @@ export class NetnsDriver extends ProcessDriver {
       return;
     }
     // Delete the veth from inside the lab's namespace, because by now another lab may have a host interface with the same name.
-    await tryRun(['ip', '-n', networkNames(plan).switch, 'link', 'delete', 'host']);
+    await run(['ip', '-n', networkNames(plan).switch, 'link', 'delete', 'host']).catch(ifNoLink);
     for (const namespace of namespacesOf(plan)) await deleteNamespace(namespace);
     await removeHostRules(plan);
   }
@@ -221,8 +222,8 @@ export class NetnsDriver extends ProcessDriver {
  */
 async function requireOwnUplink(plan: LabPlan): Promise<void> {
   const names = networkNames(plan);
-  if ((await tryRun(['ip', 'link', 'show', names.uplink])) === undefined) return;
-  if ((await tryRun(['ip', '-n', names.switch, 'link', 'show', 'host'])) !== undefined) return;
+  if ((await run(['ip', 'link', 'show', names.uplink]).catch(ifNoLink)) === undefined) return;
+  if ((await run(['ip', '-n', names.switch, 'link', 'show', 'host']).catch(ifNoLink)) !== undefined) return;
   throw new Error(
     `another lab has just taken ${plan.memberCidr}: run "kubelab down --name ${plan.name}" and "kubelab up" to get another network`,
   );
@@ -251,7 +252,7 @@ interface Link {
 }
 
 async function linkOf(ip: readonly string[], name: string): Promise<Link | undefined> {
-  const shown = await tryRun([...ip, '-j', 'link', 'show', name]);
+  const shown = await run([...ip, '-j', 'link', 'show', name]).catch(ifNoLink);
   return shown === undefined ? undefined : (JSON.parse(shown) as Link[])[0];
 }
 
@@ -264,7 +265,7 @@ async function linkOf(ip: readonly string[], name: string): Promise<Link | undef
 async function requireOwnNamespaces({ folder, plan }: DriverLab): Promise<void> {
   if (!(await isOfOtherLab(plan))) return;
   for (const namespace of namespacesOf(plan)) {
-    if (((await tryRun(['ip', 'netns', 'pids', namespace])) ?? '').trim() === '') continue;
+    if (((await run(['ip', 'netns', 'pids', namespace]).catch(ifNoLink)) ?? '').trim() === '') continue;
     const name = machineName(plan);
     const owner = (await otherClaims(folder.path)).find((claim) => nameOf(claim) === name)?.folder;
     const home = owner === undefined ? 'its KUBELAB_HOME' : `KUBELAB_HOME=${dirname(owner)}`;
@@ -289,7 +290,9 @@ async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void
   const own = ((await readdir(join(data, 'files')).catch(ifMissing)) ?? []).map((name) =>
     join(data, 'files', name),
   );
-  const listed = await tryRun(['losetup', '--list', '--noheadings', '--output', 'NAME,BACK-INO,BACK-FILE']);
+  const list = ['losetup', '--list', '--noheadings', '--output', 'NAME,BACK-INO,BACK-FILE'];
+  // Block volumes need the losetup of util-linux, so there are none without it.
+  const listed = await run(list).catch(failingWith(NOT_INSTALLED, /BusyBox/));
   for (const [, device = '', inode, file = ''] of listed?.matchAll(/^(\S+) +(\d+) +(.+?) *$/gm) ?? []) {
     // After the node has exited, the kernel reports the backing file's path relative to the folder that was mounted. So look for the file
     // in each folder that the node mounted.
@@ -300,7 +303,7 @@ async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void
       ),
     );
     if (file.startsWith(`${data}/`) || found.some((each) => String(each?.ino) === inode))
-      await tryRun(['losetup', '--detach', device]);
+      await run(['losetup', '--detach', device]).catch(failingWith(/No such (device|file)/));
   }
 }
 
@@ -343,8 +346,14 @@ async function deleteNamespace(name: string): Promise<void> {
 
 /** Kills processes that still use the namespace although their node is gone. Normally there are none. */
 async function killRemainingProcesses(namespace: string): Promise<void> {
-  const pids = await tryRun(['ip', 'netns', 'pids', namespace]);
-  for (const pid of pids?.split('\n').filter(Boolean) ?? []) await tryRun(['kill', '-KILL', pid]);
+  const pids = await run(['ip', 'netns', 'pids', namespace]).catch(ifNoLink);
+  for (const pid of pids?.split('\n').filter(Boolean) ?? []) {
+    try {
+      process.kill(Number(pid), 'SIGKILL');
+    } catch (error) {
+      expecting('ESRCH')(error);
+    }
+  }
 }
 
 /** Returns the host pid of the node's PID 1, which is the child of the `unshare` process that the supervisor started. */

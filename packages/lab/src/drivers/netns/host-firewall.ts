@@ -4,18 +4,20 @@
  */
 import type { LabPlan } from '../../core/plan.ts';
 import { findFilterTool, findNatTool, iptablesVariants } from '../../iptables.ts';
-import { run, tryRun } from '../../run.ts';
+import { failingWith, NOT_INSTALLED, run, tryRun } from '../../run.ts';
 import { forwardRules, hostRules, iptablesHostRules, NFT_TRIAL, networkNames } from './network.ts';
 
 export async function addHostRules(plan: LabPlan): Promise<void> {
   const hasNftables = await run(['nft', '-f', '-'], hostRules(plan)).then(
     () => true,
     async (error: unknown) => {
+      // If even the trial fails, nftables is unusable, and iptables is used instead.
       if ((await tryRun(['nft', '--check', NFT_TRIAL])) !== undefined) throw error;
       return false;
     },
   );
   // Add the lab's interface to firewalld's trusted zone, because other rules cannot override firewalld's rules.
+  // If it cannot report its state, it is missing or stopped, or would not accept the change either.
   if ((await tryRun(['firewall-cmd', '--state'])) !== undefined)
     await run(['firewall-cmd', '--zone=trusted', `--add-interface=${networkNames(plan).uplink}`]);
   const lacksIptables = plan.gaps?.some(({ feature }) => feature === 'iptables') === true;
@@ -41,26 +43,36 @@ export async function addHostRules(plan: LabPlan): Promise<void> {
   }
 }
 
+const NO_SUCH_RULE = /No such file|does not exist|Bad rule|No chain\/target\/match/;
+/** The kernel or the tool lacks a feature, so the rule cannot have been added. */
+const UNSUPPORTED =
+  /not (supported|available|implemented)|Invalid argument|Couldn't (load|find)|need to insmod|incompatible|unknown option/i;
+
+function remove(words: readonly string[]): Promise<string | undefined> {
+  return run(words).catch(failingWith(NO_SUCH_RULE, NOT_INSTALLED, UNSUPPORTED));
+}
+
 export async function removeHostRules(plan: LabPlan): Promise<void> {
   for (const family of ['ip', 'ip6'])
-    await tryRun(['nft', 'delete', 'table', family, networkNames(plan).table]);
+    await remove(['nft', 'delete', 'table', family, networkNames(plan).table]);
   // The rules may have been added with either the default or the legacy iptables, so delete them from both.
   for (const tool of iptablesVariants('iptables')) {
     for (const rule of forwardRules(plan)) {
-      if ((await tryRun([tool, '--wait', '-D', ...rule])) === undefined)
-        await tryRun([tool, '--wait', '-D', ...withoutComment(rule)]);
+      if ((await remove([tool, '--wait', '-D', ...rule])) === undefined)
+        await remove([tool, '--wait', '-D', ...withoutComment(rule)]);
     }
   }
   for (const { program, chain, hooks } of iptablesHostRules(plan)) {
     for (const tool of iptablesVariants(program)) {
-      if ((await tryRun([tool, '--wait', '-F', chain])) === undefined) continue;
-      for (const hook of hooks) await tryRun([tool, '--wait', '-D', ...hook]);
-      await tryRun([tool, '--wait', '-X', chain]);
+      if ((await remove([tool, '--wait', '-F', chain])) === undefined) continue;
+      for (const hook of hooks) await remove([tool, '--wait', '-D', ...hook]);
+      await remove([tool, '--wait', '-X', chain]);
     }
   }
 }
 
 async function ensureRule(tool: string, rule: readonly string[]): Promise<void> {
+  // The check fails if the rule is missing. Any other problem also fails the insertion.
   if ((await tryRun([tool, '--wait', '-C', ...rule])) === undefined)
     await run([tool, '--wait', '-I', ...rule]);
 }

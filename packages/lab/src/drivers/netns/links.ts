@@ -4,7 +4,7 @@
  */
 import type { NodeLink } from '../../core/joining.ts';
 import type { JoinedLab, LabPlan } from '../../core/plan.ts';
-import { CommandError, ensureAll, run, tryRun } from '../../run.ts';
+import { CommandError, ensureAll, failingWith, run } from '../../run.ts';
 import { networkNames } from './network.ts';
 
 /** The VXLAN port that Linux and flannel use by default. Firewalls between the machines must allow traffic on this port. */
@@ -14,6 +14,13 @@ const MTU = '1500';
 
 export type LinkEnd = NonNullable<JoinedLab['link']>;
 
+/** A `catch` handler for an `ip` command whose device or network namespace may not exist. */
+export function ifNoLink(error: unknown): undefined {
+  // "Invalid argument" means that only the namespace's file is left, as after the restart of a container.
+  const noNamespace = /network namespace.*: (No such file|Invalid argument)/;
+  return failingWith(/does not exist|Cannot find device|No such device/, noNamespace)(error);
+}
+
 const deviceOf = (vni: number) => `kubelab${vni}`;
 
 /**
@@ -21,7 +28,7 @@ const deviceOf = (vni: number) => `kubelab${vni}`;
  * use the host's network, and is then moved to `namespace`.
  */
 export async function ensureLink({ vni, remote }: LinkEnd, namespace: string, name: string): Promise<void> {
-  if ((await tryRun(['ip', '-n', namespace, 'link', 'show', name])) !== undefined) return;
+  if ((await run(['ip', '-n', namespace, 'link', 'show', name]).catch(ifNoLink)) !== undefined) return;
   const device = deviceOf(vni);
   const vxlan = ['type', 'vxlan', 'id', String(vni), 'dstport', VXLAN_PORT, 'remote', remote, 'nolearning'];
   try {

@@ -113,6 +113,7 @@ export function abandonedTrials(entries: readonly string[]): Set<string> {
 
 async function removeTrial(name: string, home: string): Promise<void> {
   removeCgroup(name);
+  // The trial may not have created the namespace. One that is left behind is removed by the next probe.
   await tryRun(['ip', 'netns', 'delete', name]);
   await removeTree(join(home, `.${name}`));
 }
