@@ -23,3 +23,6 @@ export { Replayer } from './replay.ts';
 export { createSandbox } from './sandbox.ts';
 export { Search } from './search.ts';
 export { type Cluster, Session } from './session.ts';
+
+// Kept for users of earlier releases.
+export { search } from './released.ts';

@@ -9,3 +9,6 @@ export * from './open.ts';
 export { inTurns, isOperation, operate, type Operation, OPERATIONS } from './operate.ts';
 export type { MemberLog, RunningLab, RunningMember, ShownMember, StoreAccess, Usage } from './running-lab.ts';
 export { manifestFile, manifestName } from './core/control-plane-pods.ts';
+
+// Kept for users of earlier releases.
+export { refuseCompose } from './core/released.ts';

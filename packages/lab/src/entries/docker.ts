@@ -32,3 +32,12 @@ export {
 export { ContainerLab } from '../drivers/docker/inside/container-lab.ts';
 export { shownMember } from '../drivers/docker/inside/list.ts';
 export { watchContainers } from '../drivers/docker/inside/watch.ts';
+
+// Kept for users of earlier releases.
+export { CONTAINER_PATHS, HOSTED_PATHS, memberStateOf } from '../drivers/docker/containers.ts';
+export { inspectContainers } from '../drivers/docker/engine.ts';
+export { COMPOSE_LABELS } from '../drivers/docker/objects.ts';
+export { cutContainer, CutMarks, reconnectContainer } from '../drivers/docker/operations.ts';
+export { hostedProcesses } from '../drivers/docker/released.ts';
+export { refuseAlone } from '../drivers/docker/shared-container.ts';
+export { moveManifest, signalHosted } from '../drivers/docker/static-pods.ts';

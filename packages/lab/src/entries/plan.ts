@@ -113,3 +113,10 @@ export {
   type ProxyFiles,
 } from '../drivers/docker/core/engine-registries.ts';
 export { CONTROLLERS } from '../drivers/docker/core/rootless.ts';
+
+// Kept for users of earlier releases.
+export { nodeNumber } from '../core/node-names.ts';
+export { planMember } from '../core/planning.ts';
+export { leadsUnelected, MARKS_FILE, requireOwnPart } from '../core/released.ts';
+export { sharedProcessOf } from '../core/shared-processes.ts';
+export { upstreamProgram } from '../core/upstream.ts';

@@ -46,17 +46,24 @@ export const containerSupervisor: ComponentOptions<typeof flags> = {
     );
     const server = context.flags['member-pods-server'];
     if (server === undefined) return;
-    showMembers(lab, server, context);
+    const { clock, log, flags } = context;
+    const pki = dirname(flags['client-ca-file']);
+    context.onStop(showMembers(lab, { server, pki, routes: flags['host-routes'], clock, log }));
     makeFirstSave(lab, context).catch((err: unknown) =>
       context.log.warn("could not save the lab's initial state", { err }),
     );
   },
 };
 
-/** Creates pods that make the lab's components visible in the API. Also applies the nodes' labels and taints. */
-function showMembers(lab: ContainerLab, server: string, { flags, clock, log, onStop }: Context): void {
-  const pki = dirname(flags['client-ca-file']);
-  const watch = watchContainers(lab, flags['host-routes'], clock, log);
+export interface ShowOptions extends Pick<Context, 'clock' | 'log'> {
+  readonly server: string;
+  readonly pki: string;
+  readonly routes: readonly string[];
+}
+
+/** Shows the lab's components as pods, and applies the nodes' labels and taints. Returns a function that stops this. */
+export function showMembers(lab: ContainerLab, { server, pki, routes, clock, log }: ShowOptions): () => void {
+  const watch = watchContainers(lab, routes, clock, log);
   const read = async () => {
     const members = (await watch.read()).toSorted((a, b) => (a.member < b.member ? -1 : 1));
     const hasKindObjects = members.some(({ command }) => command.includes('--pod-bound-helpers=true'));
@@ -75,9 +82,14 @@ function showMembers(lab: ContainerLab, server: string, { flags, clock, log, onS
   };
   const pods = new MemberPods({ clock, log, pki, read });
   pods.start();
-  onStop(watch.stop);
-  onStop(() => pods.stop());
-  onStop(keepMarks({ api: new ApiClient(pki, 'members'), server, clock, log }, () => lab.nodeMarks()));
+  const stopMarks = keepMarks({ api: new ApiClient(pki, 'members'), server, clock, log }, () =>
+    lab.nodeMarks(),
+  );
+  return () => {
+    stopMarks();
+    pods.stop();
+    watch.stop();
+  };
 }
 
 async function makeFirstSave(lab: ContainerLab, context: Context): Promise<void> {

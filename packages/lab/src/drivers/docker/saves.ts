@@ -12,7 +12,7 @@ import { CONTROLLER_SIGNALS } from './shared-container.ts';
  * Returns a `docker` command prefix for running a program with access to the container's volumes. It works even if the container is
  * stopped.
  */
-async function viaContainer(container: string, isRunning: boolean): Promise<string[]> {
+export async function viaContainer(container: string, isRunning: boolean): Promise<string[]> {
   if (isRunning) return ['docker', 'exec', '--interactive', container];
   const image = (await docker('inspect', '--type', 'container', '--format', '{{.Image}}', container)).trim();
   const options = ['--rm', '--interactive', '--network=none', `--security-opt=${WITHOUT_SELINUX_LABEL}`];
