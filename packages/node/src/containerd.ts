@@ -39,6 +39,7 @@ export async function chooseSnapshotter(data: string): Promise<Snapshotter> {
     mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work overlay merged && mkdir -p merged/written`;
   const folder = join(data, 'overlay-trial');
   await mkdir(folder, { recursive: true });
+  // The `native` snapshotter works everywhere, so it is a safe choice after any failure.
   const works = (await tryRun(['unshare', '--mount', 'sh', '-c', script, folder])) !== undefined;
   await removeTree(folder);
   return works ? 'overlayfs' : 'native';

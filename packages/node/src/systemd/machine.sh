@@ -55,7 +55,12 @@ record_units() {
 }
 
 # Lists the saved paths below the working directory. Paths that do not exist are not an error.
-find_saved() { find "${saved[@]}" "$@" 2>/dev/null || true; }
+# Other errors are, because restoring an incomplete archive would delete the files that it lacks.
+find_saved() {
+  local errors
+  { errors=$(find "${saved[@]}" "$@" 2>&1 >&3) && return; } 3>&1
+  ! grep -vE ': (No such file or directory|Not a directory)$' <<<"$errors" >&2
+}
 
 # Prints each path with its type, mode, owner and link target, and each file with its checksum.
 describe() {
@@ -79,7 +84,9 @@ restore() {
   trap 'rm -rf --one-file-system "$old"' EXIT
   base64 -d | tar --numeric-owner -C "$old" -xzpf -
   record_units
-  changed=$(comm -3 <(describe) <(cd "$old" && describe) | sed 's/^\t//' | cut -f1 | uniq | while read -r path; do
+  present=$(describe)
+  archived=$(cd "$old" && describe)
+  changed=$(comm -3 <(printf %s "$present") <(printf %s "$archived") | sed 's/^\t//' | cut -f1 | uniq | while read -r path; do
     for mount; do [[ /$path/ != "${mount%/}"/* && $mount != /$path/* ]] || continue 2; done
     echo "$path"
   done)
