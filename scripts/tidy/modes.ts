@@ -8,7 +8,7 @@ const LAB_PACKAGES = ['lab', 'supervisor', 'node', 'images', 'cli', 'learn', 'da
  * description from flags and configuration files.
  */
 const RESOLVERS = [
-  /^packages\/lab\/src\/core\/(description|planning|shared-processes|upstream|control-plane-pods)\.ts$/,
+  /^packages\/lab\/src\/core\/(description|planning|released|shared-processes|upstream|control-plane-pods)\.ts$/,
   /^packages\/lab\/src\/(drivers|compose)\//,
   /^packages\/cli\/src\/up\/(request|choose-driver|choose-parts|choose-runtime)\.ts$/,
   /^packages\/cli\/src\/kind\/core\/cluster-config\.ts$/,

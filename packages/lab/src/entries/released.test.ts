@@ -14,6 +14,7 @@ import { hostedProcesses } from './docker.ts';
 import { inspectInEngine, saveFromEngine } from './images.ts';
 import { checkKernel, HostRoutes } from './netns.ts';
 import { type LabPlan, leadsUnelected, MARKS_FILE, membersOf, requireOwnPart } from './plan.ts';
+import { holdContainers, placesInContainers, viaContainer } from './saves.ts';
 
 const plan = testPlan({ nodes: 2 });
 
@@ -96,4 +97,13 @@ test('HostRoutes routes through a running node until it is stopped', async (t) =
   routes.stop();
   assert.ok(readFileSync(join(folder, 'calls'), 'utf8').includes(`via ${node?.address}`));
   assert.equal(cancel.mock.callCount(), 1);
+});
+
+test('the container functions of saves reach the engine', async (t) => {
+  const folder = onlyPrograms(t, { docker: 'echo "$*" >>calls' });
+  const via = ['docker', 'exec', '--interactive', 'a'];
+  assert.deepEqual(await viaContainer('a', true), via);
+  assert.deepEqual((await placesInContainers([{ name: 'n', container: 'a', isRunning: true }]))[0]?.via, via);
+  await (await holdContainers(['a'], false))();
+  assert.equal(readFileSync(join(folder, 'calls'), 'utf8'), 'kill a\nstart a\n');
 });

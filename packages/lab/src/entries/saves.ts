@@ -13,7 +13,7 @@ export { pack, type Place, runAt, unpack } from '../saves/volume-archive.ts';
 
 // Kept for users of earlier releases.
 export { isNodeReady as isReady } from '@kubelab/api/conditions';
-export { holdContainers, placesInContainers, viaContainer } from '../drivers/docker/saves.ts';
+export { holdContainers, placesInContainers, viaContainer } from '../drivers/docker/released-saves.ts';
 export { VolumeRestore } from '../saves/claim-files.ts';
 export { EVENTS, nodeOf, NODES, PODS } from '../saves/core/objects.ts';
 export { Reset } from '../saves/reset.ts';
