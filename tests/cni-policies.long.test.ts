@@ -109,6 +109,10 @@ suite('a lab with a CNI plugin that may enforce policies', { skip: unavailable()
     assert.equal(await clientReachesWeb(), true);
     await lab.kubectlOk(['apply', '-f', '-'], { input: DENY });
     await until('the policy is enforced', async () => !(await clientReachesWeb()));
+    await shows(
+      ['why', 'pod/client', '--to', `${await webIp()}:8080`],
+      /\? Ingress .*deny does not allow client .*\n {2}\? Network .*cannot see .* flannel\.\n {2}✔ Socket/,
+    );
   });
 
   test("POLICY-4 a node reaches its own isolated pod from the node's address, as probes do without a bridge", async () => {

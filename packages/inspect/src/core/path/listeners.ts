@@ -61,7 +61,9 @@ export async function checkSocket(trip: Trip, pod: Pod, { address, port }: Targe
     'Socket',
     'no-listener',
     text,
-    `Make the program listen on port ${port}, or send the request to a port on which it listens.`,
+    isLoopback(address)
+      ? 'To reach another pod, use the name of its Service instead of localhost.'
+      : `Make the program listen on port ${port}, or send the request to a port on which it listens.`,
   );
   return stopped > 0 ? withDiagnosis(trip, PODS, pod, step) : step;
 }
