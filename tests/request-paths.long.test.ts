@@ -70,7 +70,12 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
     await asker.run([
       front(),
       server('shared', ['0.0.0.0:80']),
-      service('shared', { type: 'LoadBalancer', selector: { app: 'shared' }, ports: [{ port: 80 }] }),
+      service('shared', {
+        type: 'LoadBalancer',
+        allocateLoadBalancerNodePorts: false,
+        selector: { app: 'shared' },
+        ports: [{ port: 80 }],
+      }),
     ]);
   });
   after(async () => {
@@ -267,14 +272,15 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
       );
       const pods = await list<Pod>('pods');
       // When a Service that is created last works on both nodes, the earlier changes have very likely arrived too.
-      const nodePort = 30_010 + round;
       await asker.run([
         service(`last-${round}`, {
           type: 'NodePort',
           selector: { app: 'shared' },
-          ports: [{ port: 80, nodePort }],
+          ports: [{ port: 80 }],
         }),
       ]);
+      const last = await asker.read<Service>(`/api/v1/namespaces/default/services/last-${round}`);
+      const nodePort = must(last?.spec.ports?.[0]?.nodePort);
       for (const via of nodes) await works({ via, to: `http://${via}:${nodePort}` });
 
       const requests = new Map<string, PathRequest>();
