@@ -56,7 +56,11 @@ export async function worstOf<T>(ways: readonly T[], follow: (way: T) => Promise
     all.push([unsure('Service', `Only ${WAYS_MAX} of ${ways.length} endpoints were examined.`)]);
   const worst = all.find(failureIn) ?? all.find(doubtIn) ?? all[0] ?? [];
   const isPartial = !all.every(alwaysFails);
-  return worst.map((step) => ({ ...step, isPartial }));
+  // Do not let "some attempts fail" suggest that the others work, if that is not known.
+  const doubt =
+    doubtIn(worst) === undefined ? doubtIn(all.filter((steps) => !alwaysFails(steps)).flat()) : undefined;
+  const others = doubt === undefined ? [] : [unsure(doubt.name, `For another endpoint: ${doubt.text}`)];
+  return [...others, ...worst].map((step) => ({ ...step, isPartial }));
 }
 
 /** Returns the command that sets one field. `path` is a JSON pointer. */
