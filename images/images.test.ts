@@ -102,6 +102,18 @@ suite("the host's settings in the image build", () => {
   });
 });
 
+test('the first step of the image build imports no package, because none is installed yet', () => {
+  const files = new Set([join(ROOT, 'images/sort-context.ts')]);
+  for (const file of files)
+    for (const [, name = ''] of readFileSync(file, 'utf8').matchAll(
+      /^(?:import|export) (?!type )[^;]*? from '(.+)';$/gm,
+    )) {
+      assert.match(name, /^(\.|node:)/, `${file} imports ${name}`);
+      if (name.startsWith('.')) files.add(resolve(file, '..', name));
+    }
+  assert.ok(files.size > 1);
+});
+
 suite('on macOS', () => {
   test('the scripts in tests/kubectl pass a backup suffix to sed -i, as BSD sed requires', () => {
     const { stdout, status } = spawnSync('grep', ['-rn', 'sed -i ', join(ROOT, 'tests/kubectl')], {

@@ -17,7 +17,11 @@ export interface NpmSettings {
 const TAKEN = /^(registry|@[^:]+:registry|proxy|https-proxy|noproxy|strict-ssl)$/;
 
 export async function readNpmSettings(): Promise<NpmSettings> {
-  const listed = await run(['npm', 'config', 'list', '--json']).catch(failingWith(NOT_INSTALLED));
+  const listed = await run(['npm', 'config', 'list', '--json'])
+    .catch(failingWith(NOT_INSTALLED))
+    .catch(
+      (error: Error) => void process.stderr.write(`Warning: npm's settings are not used: ${error.message}\n`),
+    );
   const config = JSON.parse(listed ?? '{}') as Record<string, unknown>;
   // Like npm, skip the files that this user may not read.
   const read = async (path: string) =>

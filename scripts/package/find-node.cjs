@@ -28,7 +28,16 @@ function download({ spec, integrity }, path) {
   fs.mkdirSync(require('node:path').dirname(path), { recursive: true });
   const draft = fs.mkdtempSync(`${path}-`);
   try {
-    run('npm', 'pack', spec, '--pack-destination', draft, '--prefer-offline', '--loglevel=error');
+    run(
+      'npm',
+      'pack',
+      spec,
+      '--pack-destination',
+      draft,
+      '--prefer-offline',
+      '--no-dry-run',
+      '--loglevel=error',
+    );
     const archive = `${draft}/${fs.readdirSync(draft)[0]}`;
     if (`sha512-${createHash('sha512').update(fs.readFileSync(archive)).digest('base64')}` !== integrity)
       throw new Error(`${spec} has the wrong checksum`);

@@ -55,7 +55,10 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
       await new SaveFolder(join(flags.folder, 'images')).setFirstDue(true);
     if (await ensureLabPki(flags.folder, labPkiPlan(plan), clock.now()))
       log.warn('certificates were renewed; if the lab was running, run "docker compose restart"');
-    const registries = registriesOfEngine((await askEngine<EngineRegistryInfo>('/info')) ?? {});
+    const info = await askEngine<EngineRegistryInfo>('/info').catch(
+      (err: unknown) => void log.warn("could not read the engine's registry settings", { err }),
+    );
+    const registries = registriesOfEngine(info ?? {});
     for (const node of membersOf(plan, 'node')) {
       const settings = engineSettings(plan, node, registries, `${CONTAINER_PATHS.config}/certs`);
       await writeFile(join(flags.folder, 'members', node.name, 'node.json'), JSON.stringify(settings));

@@ -4,8 +4,10 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { readlink, rename, rm, utimes, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { harmless } from '@kubelab/component-base/errors';
 import { lastError } from '../core/last-error.ts';
+
+/** The image build loads this file before any package is installed, so it cannot import the shared helper. */
+const harmless = (_reason: string) => () => undefined;
 
 /** The root of the source checkout. It does not exist in a published package, which ships with prebuilt bundles. */
 const CHECKOUT = resolve(import.meta.dirname, '../../../..');
