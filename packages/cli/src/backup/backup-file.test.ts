@@ -41,7 +41,7 @@ suite('backup files', () => {
   });
 
   test('a sparse file is still sparse after it is backed up and restored', {
-    skip: process.platform !== 'linux',
+    skip: process.platform !== 'linux' && 'needs Linux',
   }, async () => {
     const disk = join(folder, 'lab/images/disk.img');
     await mkdir(join(folder, 'lab/images'), { recursive: true });

@@ -85,7 +85,7 @@ suite('untrusted archives', () => {
   });
 
   test('extended attributes are restored, and are included in the next backup', {
-    skip: process.platform !== 'linux',
+    skip: process.platform !== 'linux' && 'needs Linux',
   }, async () => {
     const file = { name: `${CLAIM}/a`, pax: { 'SCHILY.xattr.user.colour': 'green' } };
     const scratch = await restore(await tarOf([{ name: 'store.db' }, file]));

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { saveFiles, VolumeRestore } from './claim-files.ts';
 
-const skip = process.platform !== 'linux';
+const skip = process.platform !== 'linux' && 'needs Linux';
 const FILE = 'two\nlines';
 
 /** Creates and saves four volumes, then changes two, removes one and adds a fifth. */

@@ -8,7 +8,7 @@ import type { Pod } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
 import { freezePods } from './freeze-pods.ts';
 
-const skip = process.platform !== 'linux';
+const skip = process.platform !== 'linux' && 'needs Linux';
 const PLACES = ['node-1', 'node-2', 'shared'].map((name) => ({ name, path: '', via: [] }));
 const pod = (uid: string, nodeName: string): Pod => ({
   apiVersion: 'v1',

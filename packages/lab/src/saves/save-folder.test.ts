@@ -139,7 +139,7 @@ test('the data of a save with a corrupt JSON file is kept when other saves are w
 });
 
 test('a truncated, changed or missing volume archive is detected, even in a save without checksums', {
-  skip: process.platform !== 'linux',
+  skip: process.platform !== 'linux' && 'needs Linux',
 }, async (t) => {
   const folder = await newFolder(t);
   const place = { name: 'node-1', path: join(folder.path, '../volumes'), via: [] };
