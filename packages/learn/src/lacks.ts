@@ -99,6 +99,7 @@ async function unreachableImages(
   const verdicts = images.map(async (image) => {
     if (
       (await store.find(image)) !== undefined ||
+      // If the engine cannot provide the image, for any reason, the registry has to.
       (await tryRun(['docker', 'image', 'inspect', image])) !== undefined
     )
       return [];

@@ -1,11 +1,14 @@
 import { describeLab } from '../core/description.ts';
 import { membersOf } from '../core/plan.ts';
+import { NOT_RUNNING } from '../drivers/docker/engine.ts';
 import type { OpenLab } from '../open.ts';
-import { tryRun } from '../run.ts';
+import { failingWith, NOT_INSTALLED, run } from '../run.ts';
 
 /** Flushes the file system that contains this folder. On macOS, `sync` ignores its arguments and flushes all file systems. */
 export async function flushFolder(path: string): Promise<void> {
-  await tryRun(['sync', '-f', path]);
+  await run(['sync', '-f', path]).catch(
+    failingWith(NOT_INSTALLED, /option|usage|not (supported|implemented)|Invalid argument/i),
+  );
 }
 
 /**
@@ -22,7 +25,7 @@ export async function flushLab(lab: OpenLab): Promise<void> {
   const states = await lab.driver.status(lab);
   const node = membersOf(lab.plan, 'node').find(({ name }) => states.get(name)?.state === 'running');
   if (node !== undefined)
-    await tryRun(
+    await run(
       await lab.driver.shellCommand(lab, node, ['sync', '-f', lab.driver.pathsOf(lab, node).data]),
-    );
+    ).catch(failingWith(NOT_RUNNING));
 }

@@ -16,7 +16,7 @@ import {
 } from '../drivers/docker/core/engine-registries.ts';
 import type { DriverLab } from '../drivers/driver.ts';
 import { replaceFile } from '../files.ts';
-import { tryRun } from '../run.ts';
+import { run } from '../run.ts';
 import { privateAuthorities, readCertificates } from './authorities.ts';
 import {
   type EngineSettings,
@@ -36,7 +36,7 @@ export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void>
   const { hasContainers, needsEngine, hasSystemd } = describeLab(plan);
   if (!hasContainers) return;
   const own = plan.registries ?? {};
-  const info = needsEngine ? await tryRun(['docker', 'info', '--format', '{{json .}}']) : undefined;
+  const info = needsEngine ? await run(['docker', 'info', '--format', '{{json .}}']) : undefined;
   const engine = JSON.parse(info ?? '{}') as EngineRegistryInfo;
   const registries = nodeRegistries(proxiesOf(process.env), await readProxyFiles(plan), engine);
   const authorities = [...(own.certificates ?? []).flatMap(readCertificates), ...privateAuthorities()];

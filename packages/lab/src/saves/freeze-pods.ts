@@ -13,7 +13,7 @@ const FROZEN_SECONDS_MAX = 20;
 const TIMED_OUT = 124;
 
 interface FreezeOptions {
-  /** Called on disposal if pods were thawed earlier, because the time was up. */
+  /** Called on disposal if pods could not be frozen, or were thawed earlier because the time was up. */
   readonly warn?: ((line: string) => void) | undefined;
   readonly cgroups?: string;
   readonly seconds?: number;
@@ -54,6 +54,11 @@ export async function freezePods(
     async [Symbol.asyncDispose]() {
       for (const { child } of scripts) child.stdin.destroy();
       await Promise.all(scripts.map(({ closed }) => closed));
+      for (const { name, child } of scripts)
+        if (child.exitCode !== 0 && child.exitCode !== TIMED_OUT)
+          warn?.(
+            `warning: could not freeze the pods on ${name}, so a database in this save may be inconsistent.`,
+          );
       const nodes = scripts.flatMap(({ name, child }) => (child.exitCode === TIMED_OUT ? name : []));
       if (nodes.length > 0)
         warn?.(

@@ -159,6 +159,7 @@ export class Calls {
     const order = (...words: string[]) =>
       machine
         .kitCommand('terminal.sh', [name, ...words])
+        // A failed resize is cosmetic, and the script also fails if the terminal has already ended.
         .then(tryRun, harmless('the terminal has ended if its node is down'));
     let sizing: Promise<unknown> = Promise.resolve();
     let wanted: readonly string[] = [];
