@@ -130,7 +130,7 @@ export const FAULTS: Record<string, Fault> = {
   ),
   'sidecar-port': inApi(
     { container: sh(`sleep 2; ${SCRIPTS.api}`), sidecar: { name: 'proxy' } },
-    /port in use.* with container proxy/,
+    /cannot bind its port, which container proxy/,
   ),
   'memory-limit': inContainer(
     { ...sh('exec dd if=/dev/zero of=/dev/null bs=64M count=1'), resources: { limits: { memory: '32Mi' } } },

@@ -7,6 +7,7 @@ import { diagnose } from '../why/explain.ts';
 import { gather } from '../why/gather.ts';
 import {
   DEPLOYMENTS,
+  EVENTS,
   type Kind,
   NAMESPACES,
   NODES,
@@ -242,4 +243,25 @@ test('a kubelet that has timed out is not asked about its other pods', async () 
   const { unread } = await scan(read, 'n', NOW, () => Promise.reject(new Error(`read ${++count} timed out`)));
   assert.ok(count < 20, `${count} reads`);
   assert.ok(unread.includes('cannot read logs: the kubelet of node up does not respond'));
+});
+
+test('a probe is not blamed for an exit that came before its first kill', async () => {
+  const involvedObject = { kind: 'Pod', name: 'a-0', fieldPath: 'spec.containers{c}' };
+  const kill = {
+    involvedObject,
+    reason: 'Killing',
+    message: 'failed liveness probe',
+    firstTimestamp: ago(1),
+    lastTimestamp: ago(1),
+  };
+  const objects = [
+    ...app('a', { status: { restartCount: 1, lastState: exit(300) } }),
+    make(EVENTS, 'e', kill),
+  ];
+  assert.match(await scanned(objects), /pod a-0 exited with code 1\. That was 5m/);
+});
+
+test('a port that only some peers of a headless Service open gets no note', async () => {
+  const service = { clusterIP: 'None', ports: [{ port: 80 }, { port: 81 }] };
+  assert.doesNotMatch(await scanned(app('a', { service, container: declares(80, 81) })), /port 81/);
 });

@@ -193,7 +193,8 @@ export function whyEnded(
   const kill = probeKill(own);
   // Blame the exit on the failed probe if the `Killing` event is from this run of the container. If the exit code shows that the container
   // was killed, accept an older event too, because repeated events are eventually dropped.
-  if (kill && (KILLED.has(end.exitCode) || (kill.lastTimestamp ?? '') >= (end.startedAt ?? ''))) {
+  const isLater = Date.parse(kill?.firstTimestamp ?? '') > Date.parse(end.finishedAt ?? '');
+  if (kill && !isLater && (KILLED.has(end.exitCode) || (kill.lastTimestamp ?? '') >= (end.startedAt ?? ''))) {
     const probe = /liveness probe/i.test(kill.message ?? '') ? 'liveness' : 'startup';
     const found = whyProbe(facts, name, probe, `was killed because it failed its ${probe} probe`, logs);
     return { ...found, evidence: [...found.evidence, ended] };

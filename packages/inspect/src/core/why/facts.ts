@@ -57,7 +57,7 @@ export interface Explanation {
   readonly next: string;
   /** Alternative advice that is shown if `next` says to wait but the object has not changed for a long time. May be empty. */
   readonly whenOverdue?: string | undefined;
-  /** Set if a scan should raise no alarm: the state may pass by itself (`pending`), or may be harmless (`minor`). */
+  /** Set if a scan should raise no alarm: the state may resolve on its own (`pending`), or may be harmless (`minor`). */
   readonly weight?: 'pending' | 'minor' | undefined;
   /** Set for a Service if some of its other ports work. */
   readonly isPartial?: boolean;

@@ -63,7 +63,7 @@ export function whyLogged({ spec }: Pod, name: string, log: readonly string[]): 
   if (taken !== undefined && others.length > 0)
     return because(
       'port-conflict',
-      `finds its port in use, and shares the pod's ports with container ${some(others)}`,
+      `cannot bind its port, which container ${some(others)} in the same pod may be using`,
       quote([taken]),
       'Give each container of the pod a different port.',
     );

@@ -50,6 +50,8 @@ function whyWrongPort(
   const { number, protocol } = target;
   const forwards = `${title(facts)} forwards to ${protocol === 'TCP' ? '' : `${protocol} `}port ${number}`;
   const isPartial = broken.length < targets.length;
+  // The peers behind a headless Service have roles, and some ports are only open on the leader.
+  if (clusterIP === 'None' && isPartial && target.isDeclared) return undefined;
   // A headless Service only provides DNS names, and charts often expose metrics that are turned off.
   const isOptional = clusterIP === 'None' || /metrics/.test(`${target.name} ${facts.subject.name}`);
   if (sockets === undefined) {
