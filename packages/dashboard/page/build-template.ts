@@ -22,10 +22,10 @@ const PACKAGES = [
 ];
 
 /**
- * Modules that are left out of recordings. Terminals, charts and lessons need a running lab, and their libraries are larger than everything
- * else combined.
+ * Modules that are left out of recordings. Terminals, charts, lessons and scans need a running lab,
+ * and their libraries are larger than everything else combined.
  */
-const ONLY_LIVE = /^(@xterm\/|uplot|\.\/lesson-pane)/;
+const ONLY_LIVE = /^(@xterm\/|uplot|\.\/lesson-pane|\.\/live-questions)/;
 
 /**
  * Builds the UI as one HTML file with a placeholder for the recording. The script, styles and fonts are inlined. If `libraries` is
@@ -48,6 +48,12 @@ export async function buildTemplate(libraries: 'inside' | 'linked' = 'inside'): 
       chunkSizeWarningLimit: 900,
       rolldownOptions: {
         external: [ONLY_LIVE, ...(isLinked ? LINKED_MODULES : [])],
+        // Unused exports of inspect would otherwise pull in their libraries.
+        treeshake: {
+          moduleSideEffects: [
+            { test: /packages\/(inspect|api|component-base)\/src|ipaddr/, sideEffects: false },
+          ],
+        },
         output: { codeSplitting: false },
       },
     },

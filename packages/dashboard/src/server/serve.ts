@@ -80,6 +80,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
       return withVisitor((visitor) => passControl(visitor, request, response, path.slice('/control'.length)));
     if (request.method !== 'GET' && request.method !== 'HEAD')
       return answer(response, 405, 'only GET is allowed here');
+    if (path === '/time') return sendJson(response, { nowMs: clock.now() });
     if (path === '/demo') return withVisitor(() => offerDemo(response));
     if (path === '/traces')
       return withVisitor((visitor) => serveTraces(visitor, response, url.searchParams.get('since') ?? ''));

@@ -46,8 +46,8 @@ export function goToRevision(replay: Replay, wanted: number): void {
 }
 
 /** Reads an API path at the time that the page shows. Resolves with undefined if there is no such object. */
-export function readShown<T>(path: string): Promise<T | undefined> {
-  return kubeAt<T>(path, moment.value).catch((error: unknown) => {
+export function readShown<T>(path: string, ask?: Ask): Promise<T | undefined> {
+  return kubeAt<T>(path, moment.value, ask).catch((error: unknown) => {
     if (error instanceof ApiError && (error.code === 404 || error.code === 410)) return undefined;
     throw error;
   });

@@ -9,6 +9,7 @@ import { moment } from '../api/moment.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { useObjects } from '../api/use-objects.ts';
+import { Problems } from '../objects/problems.tsx';
 import { RecordedStopwatch, StopwatchCard } from './stopwatch-card.tsx';
 import { Button } from '../shell/button.tsx';
 import { Cells } from './cells.tsx';
@@ -143,6 +144,7 @@ export function BoardPage() {
           {pods.isLoaded && (
             <Workloads workloads={workloads} services={services.items} choice={choice} onChoose={setChoice} />
           )}
+          {isLive && pods.isLoaded && <Problems />}
         </div>
         <aside class="aside">
           {source.replay !== undefined && <RecordedStopwatch replay={source.replay} />}

@@ -13,6 +13,8 @@ import { Explained } from './explanation.tsx';
 import { type AnyObject, type Kind, kindParts, objectParts, objectPath } from './kinds.ts';
 import { Logs } from './logs.tsx';
 import { Owners } from './owners.tsx';
+import { Problems } from './problems.tsx';
+import { RequestTab } from './request-path.tsx';
 import { Terminal } from './terminal.tsx';
 import { Usage } from './usage.tsx';
 import { Why } from './why.tsx';
@@ -63,6 +65,11 @@ export function ObjectPage({ kind, namespace, name }: Props) {
   const isPod = kind.group === '' && kind.resource === 'pods';
   const { isReadOnly, replay } = source;
   const isLive = at === undefined && !isReadOnly;
+  const isScanned =
+    !isReadOnly &&
+    kind.group === '' &&
+    kind.resource === 'namespaces' &&
+    object?.metadata.deletionTimestamp === undefined;
   const tabs = [
     ['overview', 'Overview'],
     ['yaml', 'YAML'],
@@ -70,6 +77,7 @@ export function ObjectPage({ kind, namespace, name }: Props) {
     ['trace', 'Trace'],
     ...(isPod || HAS_PODS.has(kind.resource) ? [['logs', 'Logs']] : []),
     ...(isPod && !isReadOnly ? [['terminal', 'Terminal']] : []),
+    ...(isPod && isLive ? [['request', 'Request']] : []),
     ...(isPod ? [['why', 'Scheduling']] : []),
     ...((isPod || kind.resource === 'nodes') && !isReadOnly ? [['usage', 'Usage']] : []),
   ] as const;
@@ -101,7 +109,13 @@ export function ObjectPage({ kind, namespace, name }: Props) {
       </nav>
       {error !== undefined && <p class="notice is-bad">{error}</p>}
       {object === undefined && error === undefined && <p class="quiet">Loading …</p>}
-      {(tab === 'overview' || tab === 'why') && <Explained subject={{ ...kind, namespace, name }} />}
+      {(tab === 'overview' || tab === 'why') && !isScanned && (
+        <Explained subject={{ ...kind, namespace, name }} />
+      )}
+      {object !== undefined && tab === 'overview' && isScanned && <Problems namespace={name} />}
+      {tab === 'request' && isPod && isLive && (
+        <RequestTab key={query.get('to')} from={{ namespace: namespace ?? '', name }} />
+      )}
       {object !== undefined && tab === 'overview' && <Overview kind={kind} object={object} />}
       {object !== undefined &&
         tab === 'yaml' &&
