@@ -60,7 +60,7 @@ const CLI_LAYERS = [
   ['archive-file.ts', 'output.ts', 'replace-file.ts', 'user-folders.ts', 'yaml-file.ts'],
   ['command.ts', 'terminal.ts', 'demo', 'doctor', 'join', 'kubeconfig'],
   ['cluster', 'completion', 'kubectl'],
-  ['kind', 'status', 'trace'],
+  ['forbidden', 'kind', 'status', 'trace'],
   ['backup', 'record', 'up'],
   ['operations'],
   ['crashtest', 'learn'],

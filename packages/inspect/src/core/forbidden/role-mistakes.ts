@@ -115,10 +115,18 @@ export function explainMistake(role: AnyRole, mistake: Mistake, policy: Policy):
       ? { op: 'replace', path: `/rules/${role.rules?.indexOf(rule)}`, value }
       : { op: 'add', path: '/rules/-', value };
   const target = `${roleKind(role).resource}/${role.metadata.name}`;
+  const command = kubectlIn(
+    role.metadata.namespace,
+    'patch',
+    target,
+    '--type=json',
+    '-p',
+    JSON.stringify([change]),
+  );
   return explained(
     cause === 'rbac-api-group'
       ? `they are in the API group "${group}", which the rule does not list`
       : `the rule says "${entry}", but RBAC accepts only the lowercase plural`,
-    `If that access is needed, correct the role with ${kubectlIn(role.metadata.namespace, 'patch', target, '--type=json', '-p', JSON.stringify([change]))}. Otherwise, remove the entry.`,
+    `If that access is needed, correct the role with ${command}. Otherwise, remove the entry.`,
   );
 }
