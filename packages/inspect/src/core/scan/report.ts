@@ -61,7 +61,12 @@ function merge(sightings: readonly Sighting[]): ScanFinding[] {
 
 export function report(
   sightings: readonly Sighting[],
-  { namespace, examined, unread }: Pick<Scan, 'namespace' | 'unread'> & { examined: string },
+  {
+    namespace,
+    examined,
+    unread,
+    hasWorkloads,
+  }: Pick<Scan, 'namespace' | 'unread'> & { examined: string; hasWorkloads: boolean },
 ): Scan {
   const problems = merge(sightings.filter(({ level }) => level === 'problems'));
   const named = new Set(problems.flatMap(({ subject, affected }) => [subject, ...affected]).map(keyOf));
@@ -75,6 +80,10 @@ export function report(
       : pending.length > 0
         ? ' so far, but some changes are in progress'
         : '';
+  const isEmpty = namespace !== undefined && !hasWorkloads && unread.length === 0;
+  const hint = isEmpty
+    ? ['note: This namespace has no pods or workloads. Yours may be in another namespace.']
+    : [];
   const count = problems.length;
   return {
     outcome: count > 0 ? 'problem' : doubt === '' ? 'healthy' : 'unknown',
@@ -83,7 +92,7 @@ export function report(
         ? `Found ${count} problem${count === 1 ? '' : 's'} in ${place}.`
         : `Found no problem in ${place}${doubt}.`,
     ),
-    details: count > 0 ? [] : [`examined: ${examined}`],
+    details: count > 0 ? [] : [`examined: ${examined}`, ...hint],
     unread: unread.map(safe),
     explanation: problems[0]?.explanation,
     namespace,

@@ -6,6 +6,7 @@ import { parseApiPath } from '../api-path.ts';
 import { diagnose } from '../why/explain.ts';
 import { gather } from '../why/gather.ts';
 import {
+  BUDGETS,
   DEPLOYMENTS,
   EVENTS,
   type Kind,
@@ -167,6 +168,47 @@ test('a wrong address is reported without its password', async () => {
   ]);
   assert.match(text, /^problem: [^]*stoer:80 in variable DB_URL[^]*did you mean store\?/);
   assert.doesNotMatch(text, /hunter2/);
+});
+
+test('the full name of a Service is an address even outside of a URL', async () => {
+  const waiting = (host: string) =>
+    scanned(app('a', { container: { command: ['sh', '-c', `nslookup ${host};`] } }), {
+      log: `can't find ${host}: NXDOMAIN`,
+    });
+  assert.match(await waiting('db.n.svc.cluster.local'), /^problem: [^]*namespace n has no Service db/);
+  for (const host of ['a.n.svc', 'a-0.db.n.svc', '$NAME-db.n.svc'])
+    assert.match(await waiting(host), /^healthy/, host);
+});
+
+test('an earlier error is a note until the program logs something else', async () => {
+  const denied = 'forbidden: User "system:serviceaccount:n:a" cannot list resource "pods" in API group ""';
+  for (const lines of [["can't open /data"], [denied, denied, '}']]) {
+    const log = lines.map((line) => `${ago(200)} ${line}\n`).join('');
+    assert.match(await scanned(app('a'), { log }), /^healthy[^]*earlier error.*\n +log: (can't|forbidden)/);
+    assert.doesNotMatch(await scanned(app('a'), { log: `${log}${ago(5)} done` }), /Notes/);
+  }
+  assert.match(await scanned(app('a'), { log: `${ago(5)} ${denied}\n`.repeat(2) }), /^problem/);
+});
+
+test('a scan says why nothing runs in a namespace', async () => {
+  const idle = make(DEPLOYMENTS, 'a', { spec: { replicas: 0, selector: {} }, status: {} });
+  assert.match(await scanned([idle]), /^healthy[^]*Notes.*\n +Deployment a is scaled to 0 replicas/);
+  assert.match(await scanned([]), /^healthy[^]*no pods or workloads/);
+  assert.doesNotMatch(await scanned([idle]), /no pods or workloads/);
+  assert.doesNotMatch(await scanned([], { forbidden: /pods/ }), /no pods or workloads/);
+});
+
+test('a disruption budget that requires more pods than exist says so', async () => {
+  const budget = make(BUDGETS, 'a', {
+    spec: { minAvailable: 4, selector: { matchLabels: { app: 'a' } } },
+    status: { expectedPods: 3, desiredHealthy: 4 },
+  });
+  const facts = await gather(
+    cluster([budget, ...app('a')]).read,
+    { ...BUDGETS, namespace: 'n', name: 'a' },
+    NOW,
+  );
+  assert.match(diagnose(facts).summary, /requires 4 available pods, but has only 3/);
 });
 
 test('a listener on the loopback address is a problem', async () => {

@@ -1,12 +1,21 @@
 /** Finds the problems in a namespace or in the whole cluster, with the same rules that explain a single object. */
-import type { Node, Pod, Service } from '@kubelab/api';
+import type { Deployment, Node, Pod, Service } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
 import { controllerOf } from '@kubelab/api/owners';
 import { isMemberPod } from '@kubelab/api/pods';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { whyDown } from '../why/components.ts';
 import { find } from '../why/explain.ts';
-import { type Facts, isProblem, type Subject } from '../why/facts.ts';
+import {
+  address,
+  because,
+  type Explanation,
+  type Facts,
+  isProblem,
+  kubectl,
+  type Subject,
+  title,
+} from '../why/facts.ts';
 import { Question, remembering } from '../why/gather.ts';
 import * as kinds from '../why/kinds.ts';
 import type { Programs } from '../why/program.ts';
@@ -91,9 +100,12 @@ export async function scan(
   });
   return report(all, {
     namespace,
+    hasWorkloads: entries.some(({ subject }) =>
+      [PODS, ...kinds.WORKLOADS].some((kind) => isKind(subject, kind)),
+    ),
     examined:
-      `${entries.length} object${entries.length === 1 ? '' : 's'} ` +
-      `with their ${readText ? `events, ${logs} and listening ports` : 'events'}, ` +
+      `${entries.length} object${entries.length === 1 ? ' with its' : 's with their'} ` +
+      `${readText ? `events, ${logs} and listening ports` : 'events'}, ` +
       `the nodes and the control plane; no request was sent to an application`,
     unread: [
       ...failures.map((each) => `cannot discover ${each.groupVersion}: ${each.message}`),
@@ -133,6 +145,13 @@ function workloadFinder(entries: readonly Entry[]): (subject: Subject) => Subjec
   return (subject) => ownerOf(ownerOf(subject));
 }
 
+function scaledToZero(facts: Facts): Explanation[] {
+  const isScalable = [kinds.DEPLOYMENTS, kinds.STATEFUL_SETS].some((kind) => isKind(facts.subject, kind));
+  if (!isScalable || (facts.object as Deployment | undefined)?.spec.replicas !== 0) return [];
+  const next = `Scale it up with ${kubectl(facts, 'scale', address(facts), '--replicas=1')}.`;
+  return [because('workload', `${title(facts)} is scaled to 0 replicas.`, [], next)];
+}
+
 function sightingsOf(
   facts: Facts,
   group: readonly Subject[],
@@ -141,7 +160,7 @@ function sightingsOf(
   const own = find(facts);
   const workload = workloadOf(facts.subject);
   if (!isProblem(own))
-    return (('notes' in own && own.notes) || []).map((found) => ({
+    return [...(('notes' in own && own.notes) || []), ...scaledToZero(facts)].map((found) => ({
       level: 'notes',
       subject: workload,
       found,

@@ -19,6 +19,9 @@ interface Address {
 
 const URLS =
   /\b(https?|wss?|grpc|tcp|[a-z]{2,20}(?=:\/\/[^\s/]+:\d)):\/\/(?:[^\s/@]+@)?([a-z][a-z\d.-]*)(?::(\d+))?(?=$|[\s/?,;"')])/g;
+/** Outside of a URL, only a word with `.svc` is certain to be the name of a Service. */
+const SERVICE_NAMES =
+  /(?<=^|[\s="'])([a-z][a-z\d-]*\.[a-z\d-]+\.svc(?:\.[a-z\d-]+)*)(?::(\d+))?(?=$|[\s/,;"')])/g;
 const ADDRESS_VARIABLE = /(^|_)(HOST|ADDR|ADDRESS|ENDPOINT|URL|URI)$/i;
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { http: 80, https: 443 };
 
@@ -43,7 +46,13 @@ async function addressesOf({ env = [], envFrom = [], command = [], args = [] }: 
     if (host === undefined || !isAddress) return urlsIn(`variable ${name}`, value, separate);
     return { source: `variable ${name}`, host, port: Number(port ?? separate) || undefined };
   });
-  return [...named, ...urlsIn('its command', [...command, ...args].join(' '))];
+  const [source, line] = ['its command', [...command, ...args].join(' ')];
+  const bare = [...line.matchAll(SERVICE_NAMES)].map(([, host = '', port]) => ({
+    source,
+    host,
+    port: Number(port) || undefined,
+  }));
+  return [...named, ...urlsIn(source, line), ...bare];
 }
 
 /** A configured connection to an existing Service. */

@@ -106,9 +106,13 @@ export const budgetRules: Rules<PodDisruptionBudget, { pods: readonly Pod[]; riv
       budget.spec?.minAvailable === undefined
         ? { maxUnavailable: 1 }
         : { minAvailable: Math.max(0, expectedPods - 1) };
+    const demand =
+      desiredHealthy > expectedPods
+        ? `${desiredHealthy} available pods, but has only ${expectedPods}`
+        : 'all of its pods to stay available';
     return because(
       'budget',
-      `${blocks} it requires all of its pods to stay available.`,
+      `${blocks} it requires ${demand}.`,
       [counts],
       `Relax it with ${patch(facts, { spec: change })}, or run more replicas.`,
     );

@@ -10,28 +10,41 @@ const QUOTED_LINES = 3;
 const LINE_CHARACTERS = 400;
 /** Older lines in the log of a ready container may be about a problem that has been fixed. */
 const CURRENT_SECONDS = 30;
+const EARLIER_SECONDS = 3600;
+const TIMESTAMP = /^\d{4}-\d\d-\d\dT\S+/;
 
 const ERROR =
   /\b(error|fatal|panic|fail(ed|ure)|cannot|can't|unable|denied|refused|forbidden|timed out|bad address)\b|(Error|Exception):|^[EF]\d{4} /i;
 export const UNRESOLVED =
   /bad address|no such host|(not|n't|to) resolve|name resolution|not known|ENOTFOUND|EAI_AGAIN|NXDOMAIN|unknown ?host|host not found/i;
 
-/** Reads the log of the container's current run, or of its last failed run if `ofFailure` is true. */
+/**
+ * Reads the log of the container's current run, or of its last failed run if `ofFailure` is true. The lines of
+ * a ready container that are no longer current are in `earlier`.
+ */
 export async function readLog(pod: Pod, status: ContainerStatus, ofFailure: boolean, look: Lookup) {
   const query = new URLSearchParams({
     container: status.name,
     tailLines: `${READ_LINES}`,
+    timestamps: 'true',
     limitBytes: '1000000',
   });
   if (ofFailure && status.state?.terminated === undefined) query.set('previous', 'true');
-  else if (status.ready) query.set('sinceSeconds', `${CURRENT_SECONDS}`);
+  else if (status.ready) query.set('sinceSeconds', `${EARLIER_SECONDS}`);
   const { namespace, name } = pod.metadata;
   const path = `${pathOf(PODS, namespace)}/${name}/log?${query.toString()}`;
   const text = (await look.optional(look.text('logs', path, pod.spec.nodeName))) ?? '';
-  return text
-    .split('\n')
+  const since = query.has('sinceSeconds') ? look.nowMs - CURRENT_SECONDS * 1000 : -Infinity;
+  const { log, earlier } = Object.groupBy(text.split('\n'), (line) =>
+    Date.parse(TIMESTAMP.exec(line)?.[0] ?? '') < since ? 'earlier' : 'log',
+  );
+  return { log: messagesOf(log), earlier: messagesOf(earlier) };
+}
+
+function messagesOf(lines: readonly string[] = []): string[] {
+  return lines
     .map((line) =>
-      withoutColours(line)
+      withoutColours(line.replace(TIMESTAMP, ''))
         .trim()
         .slice(0, 5 * LINE_CHARACTERS),
     )
@@ -99,6 +112,15 @@ export function whyLogged({ spec }: Pod, name: string, log: readonly string[]): 
       `Set \`dnsPolicy: ClusterFirst${spec.hostNetwork === true ? 'WithHostNet' : ''}\`, or correct \`dnsConfig\`.`,
     );
   return whyForbidden(logged(/forbidden: User/));
+}
+
+/** A program that has been silent since an error may or may not have recovered, so this is only a note. */
+export function whySilent(pod: Pod, name: string, earlier: readonly string[]): Explanation | undefined {
+  const known = whyLogged(pod, name, earlier);
+  const evidence = known?.evidence ?? quote(errorsIn(earlier.slice(-1)));
+  if (evidence.length === 0) return undefined;
+  const next = known?.next ?? 'Check whether the program has recovered from this error.';
+  return { ...because('log', 'has an earlier error at the end of its log', evidence, next), weight: 'minor' };
 }
 
 /** Only names in the API's own syntax are taken from the log, because they become part of a command. */

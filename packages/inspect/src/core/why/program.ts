@@ -6,7 +6,7 @@ import type { ListeningSocket } from '../path/sockets.ts';
 import { type Call, checkAddresses } from './addresses.ts';
 import { because, type Explanation, type Facts, type Finding, kubectl, through } from './facts.ts';
 import { POD_METRICS } from './kinds.ts';
-import { errorsIn, quote, readLog, whyLogged } from './logs.ts';
+import { errorsIn, quote, readLog, whyLogged, whySilent } from './logs.ts';
 import { isFlapping, runMsOf, START_MS, statusesOf } from './pods.ts';
 import type { Known, Lookup } from './rules.ts';
 
@@ -38,7 +38,7 @@ export async function gatherPrograms(pod: Pod, look: Lookup): Promise<Programs &
     const isDone = running === undefined && (terminated === undefined || status?.ready === true);
     if (status === undefined || isDone || name === builtInContainer(pod)) continue;
     const hasFailed = running === undefined || isFlapping(status, look.nowMs);
-    const log = await readLog(pod, status, hasFailed, look);
+    const { log, earlier } = await readLog(pod, status, hasFailed, look);
     // A ready program has got over an error if it has since logged something else.
     const current = status.ready && !hasFailed ? log.slice(-REPEATED_ERRORS) : log;
     const addresses = await look.optional(checkAddresses(pod, container, current, look));
@@ -46,6 +46,7 @@ export async function gatherPrograms(pod: Pod, look: Lookup): Promise<Programs &
     const isRepeated = hasFailed || !status.ready || errorsIn(log).length > 1;
     const clues = [
       logged && { ...logged, weight: isRepeated ? undefined : ('minor' as const) },
+      log.length === 0 ? whySilent(pod, name, earlier) : undefined,
       ...(addresses?.wrong ?? []),
       await whyThrottled(pod, status, look),
     ];
