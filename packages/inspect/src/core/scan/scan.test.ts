@@ -307,3 +307,18 @@ test('a port that only some peers of a headless Service open gets no note', asyn
   const service = { clusterIP: 'None', ports: [{ port: 80 }, { port: 81 }] };
   assert.doesNotMatch(await scanned(app('a', { service, container: declares(80, 81) })), /port 81/);
 });
+
+test('a named port must have the protocol of the Service', async () => {
+  const service = { ports: [{ name: 'web', port: 80, targetPort: 'web', protocol: 'UDP' }] };
+  const container = { ports: [{ name: 'web', containerPort: 80 }] };
+  assert.match(await scanned(app('a', { service, container })), /none of its pods has a UDP port named web/);
+});
+
+test('a Forbidden error in a log becomes a question for can-i', async () => {
+  const log =
+    'pods is forbidden: User "system:serviceaccount:n:a" cannot list resource "pods" in API group "" in the namespace "n"';
+  assert.match(
+    await scanned(app('a', { status: CRASHED }), { log }),
+    /can-i list pods -n n --as=system:serviceaccount:n:a`/,
+  );
+});

@@ -124,8 +124,10 @@ export function whySilent(pod: Pod, name: string, earlier: readonly string[]): E
 }
 
 /** Only names in the API's own syntax are taken from the log, because they become part of a command. */
-const FORBIDDEN =
-  /User "(system:serviceaccount:[\w.:-]+)" cannot (\w+) resource "(\w[\w-]*)(?:\/(\w+))?" in API group "([\w.-]*)"(?: in the namespace "(\w[\w-]*)")?/;
+const FORBIDDEN = new RegExp(
+  /User "(system:serviceaccount:[\w.:-]+)" cannot (\w+) resource "(\w[\w-]*)(?:\/(\w+))?"/.source +
+    / in API group "([\w.-]*)"(?: in the namespace "(\w[\w-]*)")?/.source,
+);
 
 function whyForbidden(line = ''): Explanation | undefined {
   const [, user, verb = '', resource, subresource, group, namespace] =

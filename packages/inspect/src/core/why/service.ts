@@ -181,17 +181,19 @@ function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Expl
       )
     );
   }
-  const named = new Set(containerPorts(pods).map(({ name }) => name));
+  const named = new Set(containerPorts(pods).map(({ name, protocol = 'TCP' }) => `${name}/${protocol}`));
   const port = service.spec?.ports?.find(
-    ({ targetPort }) => typeof targetPort === 'string' && !named.has(targetPort),
+    ({ targetPort, protocol = 'TCP' }) =>
+      typeof targetPort === 'string' && !named.has(`${targetPort}/${protocol}`),
   );
   if (port !== undefined) {
-    const answer = `${without} for port ${port.port} because none of its pods has a port named ${port.targetPort}.`;
+    const kind = (port.protocol ?? 'TCP') === 'TCP' ? 'port' : `${port.protocol} port`;
+    const answer = `${without} for port ${port.port} because none of its pods has a ${kind} named ${port.targetPort}.`;
     return because(
       'port',
       answer,
       [selected],
-      "Correct `targetPort`, or give the container's port that name.",
+      "Correct `targetPort`, or give the container's port that name and the Service's protocol.",
     );
   }
   if (pod !== undefined) return through(`${without} because its pods are not ready.`, pod, selected);
