@@ -81,8 +81,8 @@ const CASES: Record<string, readonly [object[], string, RegExp, RegExp?]> = {
     "get secret/it's",
     /lacks "it's" in resourceNames/,
   ],
-  url: [[], 'get /metrics', /cannot get \/metrics\. No binding names it/],
-  special: [[], 'impersonate sa/default', /No binding names it/],
+  url: [[], 'get /metrics', /cannot get \/metrics\. No binding lists it as a subject/],
+  special: [[], 'impersonate sa/default', /No binding lists it as a subject/],
 };
 
 suite('kubelab why explains Forbidden', {

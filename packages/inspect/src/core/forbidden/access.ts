@@ -64,7 +64,12 @@ export function explainAccess(
   const keys = userKeys(user).filter((key) => !/^Group:system:(authenticated|serviceaccounts)$/.test(key));
   const own = policy.bindings.filter((binding) => boundSubject(binding, keys) !== undefined);
   return own.length === 0
-    ? problem('rbac-binding', 'No binding names it.', [`groups: ${user.groups.join(', ')}`], next)
+    ? problem(
+        'rbac-binding',
+        'No binding lists it as a subject.',
+        [`groups: ${user.groups.join(', ')}`],
+        next,
+      )
     : problem(
         'rbac-resource',
         'None of its roles has a similar rule.',

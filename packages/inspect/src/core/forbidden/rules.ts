@@ -213,7 +213,7 @@ export const serviceAccountRules: Rules<AnyObject, { bound: readonly Binding[] }
     if (ofBinding !== undefined) return through(`A binding for ${title(facts)} does not work.`, ofBinding);
     const bindings = some((facts.bound ?? []).map(bindingTitle)) || 'no binding';
     return healthy(
-      `${title(facts)} is named by ${bindings}.`,
+      `${title(facts)} is a subject of ${bindings}.`,
       `its bindings and their roles, ${NOT_EXAMINED}`,
     );
   },
