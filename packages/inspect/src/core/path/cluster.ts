@@ -119,6 +119,8 @@ export function ipLike(object: Pod | Node | undefined, other: string): string | 
 }
 
 /** Returns the request's URL with another host or port, in backticks. */
-export function urlWith({ url }: Trip, change: { hostname?: string; port?: string }): string {
-  return `\`${Object.assign(new URL(url), change).href.replaceAll('`', '%60')}\``;
+export function urlWith({ url }: Pick<Trip, 'url'>, change: { hostname?: string; port?: string }): string {
+  const usual = { 80: 'http:', 443: 'https:' }[Number(change.port)];
+  const protocol = (/^https?:$/.test(url.protocol) && usual) || url.protocol;
+  return `\`${Object.assign(new URL(url), { protocol }, change).href.replaceAll('`', '%60')}\``;
 }

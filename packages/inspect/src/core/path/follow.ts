@@ -52,6 +52,8 @@ const DEFAULT_PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:':
 
 /** Parses a URL or `HOST:PORT`, and drops its credentials. Throws if it has no host or no port. */
 export function parseDestination(text: string) {
+  const service = /^(?:svc|services?)\/([\w.:-]+)$/.exec(text)?.[1];
+  if (service !== undefined) throw new Error(`name a Service with a URL, such as http://${service}`);
   const url = URL.parse(/^[\w+.-]+:\/\//.test(text) ? text.replace(/^ws(?=s?:)/, 'http') : `http://${text}`);
   const port = Number(url?.port || DEFAULT_PORTS[url?.protocol ?? '']);
   if (url === null || url.hostname === '' || !(port > 0) || url.protocol === 'sctp:')
