@@ -11,6 +11,7 @@ interface ClusterBug extends PlantedBug {
 export const CLUSTER_BUGS: readonly ClusterBug[] = [
   {
     name: 'relist-misses-deletions',
+    seed: 4,
     file: 'client/src/informer/informer.ts',
     from: 'for (const key of gone) this.#removeKey(key);',
     to: '',
@@ -23,12 +24,14 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   },
   {
     name: 'pod-bound-again',
+    seed: 27,
     file: 'apiserver/src/subresources/binding.ts',
     from: 'if (pod.spec.nodeName) {',
     to: 'if (false) {',
   },
   {
     name: 'failed-binding-not-retried',
+    seed: 4,
     file: 'scheduler/src/scheduler.ts',
     from: 'this.#retry(queued, `binding rejected:',
     to: 'void (queued, `binding rejected:',
@@ -42,6 +45,7 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   },
   {
     name: 'pod-stays-unready',
+    seed: 14,
     file: 'kubelet/src/pods/status-writer.ts',
     from: 'return inApi !== undefined && inApi.status !== ours.status;',
     to: 'return false;',
@@ -54,12 +58,14 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   },
   {
     name: 'collector-trusts-cache',
+    seed: 53,
     file: 'controller-manager/src/garbage-collector/controller.ts',
     from: "if (absent.has(owner, namespace)) return 'absent';",
     to: "if (graph.get(owner.uid) === undefined) return 'absent';",
   },
   {
     name: 'taint-stays',
+    seed: 10,
     file: 'controller-manager/src/node-lifecycle/controller.ts',
     from: 'const waitMs = await taint(node);',
     // Only a change of readiness removes an eviction taint, so a failed write or a new leader leaves it there.
@@ -68,6 +74,7 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   },
   {
     name: 'eviction-is-forced',
+    seed: 22,
     file: 'controller-manager/src/shared/pod-condition.ts',
     from: 'await client.delete(Pod, refOf(pod), {',
     to: 'await client.delete(Pod, refOf(pod), { gracePeriodSeconds: 0,',
