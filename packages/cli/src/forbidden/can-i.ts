@@ -5,6 +5,7 @@ import type { KubeClient } from '@kubelab/client';
 import { type Flags, type FlagSpecs, must, UsageError } from '@kubelab/component-base';
 import {
   accessQuestion,
+  accountNotes,
   explainAccess,
   impersonated,
   readPolicy,
@@ -73,7 +74,11 @@ export async function whyCanI(
     '/apis/authorization.k8s.io/v1/subjectaccessreviews',
     { spec: { user: user.name, groups: user.groups, ...attributes } },
   );
-  return { allowed: must(status).allowed, ...explainAccess(policy, user, question, must(status)) };
+  const notes = [...question.notes, ...(await accountNotes(as, namespace, readerOf(client)))];
+  return {
+    allowed: must(status).allowed,
+    ...explainAccess(policy, user, { ...question, notes }, must(status)),
+  };
 }
 
 async function whoAmI(client: KubeClient): Promise<User> {

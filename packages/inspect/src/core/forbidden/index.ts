@@ -1,3 +1,3 @@
 export { explainAccess } from './access.ts';
 export { readPolicy } from './policy.ts';
-export { accessQuestion, impersonated, type User } from './request.ts';
+export { accessQuestion, accountNotes, impersonated, type User } from './request.ts';

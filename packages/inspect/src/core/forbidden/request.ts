@@ -1,9 +1,10 @@
 /** Turns the arguments of `kubectl auth can-i` into the request and the user that an authorizer would see. */
-import type { Subject } from '@kubelab/api';
+import type { ServiceAccount, Subject } from '@kubelab/api';
 import type { DiscoveredResource, DiscoveredResources } from '@kubelab/api/discovery';
 import type { RequestAttributes } from '@kubelab/api/rbac';
 import { nearest } from '@kubelab/component-base/flags';
-import { kindNamed } from '../why/kinds.ts';
+import { nameOf } from '../why/facts.ts';
+import { kindNamed, type Read } from '../why/kinds.ts';
 import { VERBS } from './policy.ts';
 
 export interface User {
@@ -21,6 +22,13 @@ export interface AccessQuestion {
 /** Cluster-scoped resources that exist only in authorization checks. */
 const VIRTUAL = ['users', 'groups', 'uids', 'userextras', 'signers'];
 const SPECIAL_VERBS = ['bind', 'escalate', 'impersonate', 'approve', 'sign', 'attest', 'use', 'proxy'];
+/** kubectl commands that look like verbs, and the requests that they send. */
+const COMMANDS = new Map([
+  ['logs', 'get pods --subresource=log'],
+  ['exec', 'create pods --subresource=exec'],
+  ['attach', 'create pods --subresource=attach'],
+  ['port-forward', 'create pods --subresource=portforward'],
+]);
 
 /** `target` is `TYPE`, `TYPE/NAME` or a non-resource URL. An empty namespace means all namespaces. */
 export function accessQuestion(
@@ -50,7 +58,10 @@ export function accessQuestion(
         resources.map((each) => each.resource),
       ),
     ...failures.map(({ groupVersion }) => isUnknown && `the API group ${groupVersion} is not responding`),
-    ![...VERBS, ...SPECIAL_VERBS].includes(verb) && unlisted('Kubernetes has no standard verb', verb, VERBS),
+    ![...VERBS, ...SPECIAL_VERBS].includes(verb) &&
+      (COMMANDS.has(verb)
+        ? `"${verb}" is a kubectl command, not a verb; ask about ${COMMANDS.get(verb)}`
+        : unlisted('Kubernetes has no standard verb', verb, VERBS)),
     served !== undefined &&
       !['', '*', 'finalizers', ...served.subresources].includes(subresource) &&
       unlisted('discovery lists no subresource', subresource, served.subresources),
@@ -77,6 +88,21 @@ function unlisted(text: string, word: string, known: readonly string[]): string 
 export function subjectNamed(user: string): Subject {
   const [, namespace, name = user] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user) ?? [];
   return namespace === undefined ? { kind: 'User', name } : { kind: 'ServiceAccount', namespace, name };
+}
+
+/** RBAC accepts any name, so a mistake in `--as` would otherwise lead to a binding that helps nobody. */
+export async function accountNotes(user: string, namespace: string, read: Read): Promise<string[]> {
+  const { kind, name, namespace: home = namespace } = subjectNamed(user);
+  if (name === '' || home === '') return [];
+  const list = await read<{ items: ServiceAccount[] | null }>(
+    `/api/v1/namespaces/${encodeURIComponent(home)}/serviceaccounts`,
+  );
+  const names = (list?.items ?? []).map(nameOf);
+  if (kind === 'User')
+    return names.includes(name)
+      ? [`for the ServiceAccount, write --as system:serviceaccount:${home}:${name}`]
+      : [];
+  return names.includes(name) ? [] : [unlisted(`namespace ${home} has no ServiceAccount`, name, names)];
 }
 
 /** Returns the user that `--as` and `--as-group` describe, with the groups that an API server adds. */
