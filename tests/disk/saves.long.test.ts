@@ -17,6 +17,9 @@ import {
   workIn,
 } from './machine.ts';
 
+await writeEmptyImage(userFile('images'), 'app:1', '/new-code');
+const NEW_IMAGE = await archiveIn(userFile('images'), 'app:1');
+
 async function assertNoUnusedData(): Promise<void> {
   const folders = readdirSync(saves.path, { withFileTypes: true }).filter((entry) => entry.isDirectory());
   assert.equal(folders.length, (await saves.names()).length);
@@ -95,8 +98,7 @@ async function archiveIn(images: string, name: string): Promise<string> {
   return store.path((await store.find(name)) ?? assert.fail(`${name} is missing`));
 }
 
-await writeEmptyImage(userFile('images'), 'app:1', '/new-code');
-testCommand('load', ['load', await archiveIn(userFile('images'), 'app:1')], async () => {
+testCommand('load', ['load', NEW_IMAGE], async () => {
   await createLab();
   for (const name of ['kept:1', 'app:1']) await writeEmptyImage(folder.images, name, '/old-code');
   const code = async (name: string) =>

@@ -31,6 +31,7 @@ const PROCESS_MS = 300_000;
 /**
  * Runs the scenario without a fault to list its calls, and then once for each call. Throws all failed checks
  * together, or returns a summary. `KUBELAB_TEST_CALLS` is a regular expression that selects calls.
+ * If it is set, each result is also printed at once.
  */
 export async function eachDiskFault({
   prepare,
@@ -57,13 +58,19 @@ export async function eachDiskFault({
     if (!isReached) missed.push(call);
     try {
       await check(outcome, isReached ? call : undefined);
+      print(`passed: ${call} (${outcome.ended})`);
     } catch (error) {
       problems.push(`${call} (${outcome.ended}): ${errorMessage(error)}\n${outcome.output}`);
+      print(`FAILED: ${problems.at(-1)}`);
     }
   }
   const summary = `${calls.length - missed.length} of ${all.length} calls; not reached again: ${missed.join(', ') || 'none'}`;
   assert.ok(problems.length === 0 && missed.length <= all.length / 4, [summary, ...problems].join('\n\n'));
   return summary;
+}
+
+function print(line: string): void {
+  if (process.env.KUBELAB_TEST_CALLS !== undefined) process.stderr.write(`${line}\n`);
 }
 
 export async function runWithDiskFault(run: Operation, fault: DiskFault): Promise<DiskOutcome> {
