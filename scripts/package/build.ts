@@ -20,7 +20,7 @@ await bundle(join(ROOT, 'dist'), { command: 'kubelab', siblings: '.', withPackag
 await copyFile(join(ROOT, 'packages/cli/src/library/types.ts'), join(ROOT, 'dist/index.d.ts'));
 // The installed launcher downloads the same Node.js builds that a checkout installs.
 await copyFile(join(import.meta.dirname, 'find-node.cjs'), join(ROOT, 'dist/find-node.cjs'));
-const nodePackages = lock.packages['packages/cli'].optionalDependencies;
+const nodePackages = lock.packages['scripts/node-builds'].optionalDependencies;
 const nodeBuilds = (Object.keys(nodePackages) as (keyof typeof nodePackages)[]).map((name) => {
   const { os, cpu, version, integrity } = lock.packages[`node_modules/${name}`];
   return [`${os}-${cpu}`, { spec: `${name}@${version}`, integrity }];
