@@ -85,7 +85,8 @@ suite('kubelab why without an object', { skip, timeout: 1_800_000 }, () => {
       const commands = must(
         found.explanation?.next.match(/(?<=`)(kubectl|kubelab|echo) [^`]+/g) ?? undefined,
       );
-      await asker.run([...commands, REQUEST], name);
+      const editor = fault.edit === undefined ? '' : `KUBE_EDITOR="sed -i '${fault.edit}'" `;
+      await asker.run([...commands.map((command) => editor + command), REQUEST], name);
       await until(name, ({ outcome }) => outcome === 'healthy');
     });
   }

@@ -26,6 +26,8 @@ export interface Fault extends Partial<Record<Tier, Change>> {
   readonly cause: RegExp;
   /** Runs the commands that the answer suggests, and expects the application to work again. */
   readonly hasFix?: boolean;
+  /** A sed script that stands in for the user in a suggested `kubectl edit`. */
+  readonly edit?: string;
   readonly undo?: readonly Step[];
 }
 
@@ -177,7 +179,7 @@ export const FAULTS: Record<string, Fault> = {
   },
   'cpu-quota': podQuota('requests.cpu', '25m'),
   'memory-quota': podQuota('requests.memory', '20Mi'),
-  'pod-quota': podQuota('pods', '2'),
+  'pod-quota': { ...podQuota('pods', '2'), hasFix: true, edit: 's/pods:..2./pods: 9/' },
   'service-quota': {
     given: quota({ services: '2' }),
     isRejected: true,
