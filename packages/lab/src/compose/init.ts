@@ -55,8 +55,8 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
       await new SaveFolder(join(flags.folder, 'images')).setFirstDue(true);
     if (await ensureLabPki(flags.folder, labPkiPlan(plan), clock.now()))
       log.warn('certificates were renewed; if the lab was running, run "docker compose restart"');
-    const info = await askEngine<EngineRegistryInfo>('/info').catch(
-      (err: unknown) => void log.warn("could not read the engine's registry settings", { err }),
+    const info = await askEngine<EngineRegistryInfo>('/info').catch((err: unknown) =>
+      log.warn("could not read the engine's registry settings", { err }),
     );
     const registries = registriesOfEngine(info ?? {});
     for (const node of membersOf(plan, 'node')) {

@@ -43,7 +43,11 @@ async function markChecked(hash: string, time: Date): Promise<void> {
   const own = join(BUNDLES, `checked.${process.pid}`);
   await writeFile(own, `${CHECKOUT}\n`);
   await utimes(own, time, time);
-  await rename(own, join(BUNDLES, hash, 'checked')).finally(() => rm(own, { force: true }));
+  try {
+    await rename(own, join(BUNDLES, hash, 'checked'));
+  } finally {
+    await rm(own, { force: true });
+  }
 }
 
 async function runBundler(hash: string): Promise<void> {
