@@ -49,7 +49,7 @@ export function DemoCard({ workloads }: { readonly workloads: readonly WorkloadC
   if (!isShown) return null;
   const isServed = own.some(({ name, readyCount }) => name === 'front' && readyCount > 0);
   // The demo's host name resolves to the browser's machine, which is not the lab's if a proxy is in between.
-  const isLocal = LOOPBACK.test(location.host);
+  const access = !isHollow && (LOOPBACK.test(location.host) ? 'link' : 'forward');
   return (
     <section class="card demo">
       <p>
@@ -57,14 +57,14 @@ export function DemoCard({ workloads }: { readonly workloads: readonly WorkloadC
         {isHollow
           ? HOLLOW_DEMO
           : 'Open the demo next to the dashboard and kill a node to see requests fail and recover.'}{' '}
-        {!isLocal && !isHollow && (
+        {access === 'forward' && (
           <>
             <code>kubelab open svc/front -n {DEMO_NAMESPACE} --forward</code> gives it a port to forward.{' '}
           </>
         )}
         <code>kubelab demo --remove</code> deletes it.
       </p>
-      {isServed && isLocal && !isHollow && url !== undefined && (
+      {isServed && access === 'link' && url !== undefined && (
         <a class="button is-main" href={url} target="_blank" rel="noreferrer">
           Open the demo
         </a>

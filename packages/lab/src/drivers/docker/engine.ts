@@ -16,7 +16,7 @@ export const NO_SUCH_OBJECT =
   /no such (container|image|network|object)|network (\S+ )?not found|image not known/i;
 /** How `exec` and `kill` fail if the container has stopped, is stopping, or can no longer start processes. */
 export const NOT_RUNNING =
-  /is (not running|paused|restarting)|no such (container|exec)|state improper|stopped (state|container)|OCI runtime|^exit (12[68]|137|143)$/i;
+  /is (not running|paused|restarting)|no such (container|exec)|improper|stopped (state|container)|OCI runtime|^exit (126|128|137|143)$/i;
 
 /** An engine error, with a one-sentence message and a hint. */
 export class EngineError extends Error {
