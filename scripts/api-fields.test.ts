@@ -21,8 +21,6 @@ const SHARED_TYPES = definitionNames().filter((type) =>
 
 /** Enum fields that are exempt from the check that each value appears in some component's code. Each entry gives the reason. */
 const UNNAMED_VALUES: Readonly<Record<string, string>> = {
-  'ContainerPort.protocol': 'it is passed on to the packet filter or the runtime',
-  'HTTPIngressPath.pathType': 'ImplementationSpecific means Prefix',
   'PersistentVolumeClaimStatus.accessModes': 'they are copied from the volume',
   'PersistentVolumeClaimStatus.allocatedResourceStatuses': "the CSI driver's resizer sets the other values",
   'ServiceSpec.type':

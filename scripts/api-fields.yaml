@@ -62,6 +62,17 @@ api/kinds:
   Secret: immutable stringData
   ServiceSpec: allocateLoadBalancerNodePorts
 
+api/network:
+  ClientIPConfig: timeoutSeconds
+  Endpoint: conditions hints
+  EndpointHints: forNodes forZones
+  NetworkPolicySpec: policyTypes
+  PodDNSConfig: nameservers
+  PodSpec: dnsPolicy
+  ServiceSpec: clusterIP clusterIPs externalIPs externalName healthCheckNodePort internalTrafficPolicy
+    loadBalancerSourceRanges sessionAffinity sessionAffinityConfig
+  SessionAffinityConfig: clientIP
+
 api/selectors:
   LabelSelector: matchExpressions matchLabels
   LabelSelectorRequirement: key operator values
@@ -388,7 +399,6 @@ controller-manager/volume-protection:
 
 dns:
   Endpoint: hostname
-  ServiceSpec: externalName
 
 ingress:
   HTTPIngressPath: backend path pathType
@@ -405,10 +415,8 @@ ingress:
   ServiceBackendPort: name number
 
 kube-proxy:
-  ClientIPConfig: timeoutSeconds
   DiscoveryV1EndpointPort: name port protocol
-  Endpoint: addresses conditions hints nodeName
-  EndpointHints: forNodes forZones
+  Endpoint: addresses nodeName
   EndpointSlice: addressType endpoints ports
   ForNode: name
   ForZone: name
@@ -417,11 +425,9 @@ kube-proxy:
   NetworkPolicyIngressRule: from ports
   NetworkPolicyPeer: ipBlock namespaceSelector podSelector
   NetworkPolicyPort: endPort port protocol
-  NetworkPolicySpec: egress ingress podSelector policyTypes
+  NetworkPolicySpec: egress ingress podSelector
   ServicePort: name nodePort port protocol
-  ServiceSpec: clusterIP clusterIPs externalIPs externalTrafficPolicy healthCheckNodePort internalTrafficPolicy
-    loadBalancerSourceRanges ports sessionAffinity sessionAffinityConfig type
-  SessionAffinityConfig: clientIP
+  ServiceSpec: externalTrafficPolicy ports type
 
 kubelet:
   AppArmorProfile: localhostProfile type
@@ -473,14 +479,14 @@ kubelet:
     osImage systemUUID
   ObjectFieldSelector: fieldPath
   PodCondition: lastTransitionTime message observedGeneration reason status type
-  PodDNSConfig: nameservers options searches
+  PodDNSConfig: options searches
   PodDNSConfigOption: name value
   PodIP: ip
   PodOS: name
   PodReadinessGate: conditionType
   PodSecurityContext: appArmorProfile fsGroup fsGroupChangePolicy runAsGroup runAsNonRoot runAsUser seLinuxOptions seccompProfile
     supplementalGroups supplementalGroupsPolicy sysctls
-  PodSpec: activeDeadlineSeconds containers dnsConfig dnsPolicy enableServiceLinks ephemeralContainers hostAliases hostIPC
+  PodSpec: activeDeadlineSeconds containers dnsConfig enableServiceLinks ephemeralContainers hostAliases hostIPC
     hostNetwork hostPID hostUsers hostname hostnameOverride imagePullSecrets initContainers nodeName os readinessGates resourceClaims resources
     restartPolicy runtimeClassName securityContext serviceAccountName setHostnameAsFQDN shareProcessNamespace subdomain
     terminationGracePeriodSeconds volumes
