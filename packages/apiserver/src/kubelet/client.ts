@@ -2,7 +2,8 @@ import { once } from 'node:events';
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Duplex } from 'node:stream';
-import { connect as connectTls } from 'node:tls';
+import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
+import { isDeepStrictEqual } from 'node:util';
 import { apiErrorFrom, errors } from '@kubelab/api';
 import { attempt, errorMessage } from '@kubelab/component-base';
 import { hostPort } from '@kubelab/component-base/ip';
@@ -34,6 +35,8 @@ export class KubeletClient {
   readonly members: KubeletAddress | undefined;
   readonly #flags: ApiServerFlags;
   #tls: ReturnType<typeof readClientTls>;
+  /** Kept until the files change, because parsing the keys is slow. */
+  #context: SecureContext | undefined;
 
   constructor(flags: ApiServerFlags) {
     this.#flags = flags;
@@ -109,16 +112,12 @@ export class KubeletClient {
 
   #options({ host, port, nodeName, isUnverified }: KubeletAddress) {
     // Read the files for each connection, because they may have been renewed.
-    this.#tls = attempt(() => readClientTls(this.#flags)) ?? this.#tls;
+    const tls = attempt(() => readClientTls(this.#flags)) ?? this.#tls;
+    if (!isDeepStrictEqual(tls, this.#tls)) this.#context = undefined;
+    this.#tls = tls;
+    this.#context ??= createSecureContext({ ...tls, minVersion: 'TLSv1.2' });
     const rejectUnauthorized = this.#tls.ca !== undefined && isUnverified !== true;
-    return {
-      host,
-      port,
-      servername: nodeName,
-      rejectUnauthorized,
-      minVersion: 'TLSv1.2' as const,
-      ...this.#tls,
-    };
+    return { host, port, servername: nodeName, rejectUnauthorized, secureContext: this.#context };
   }
 }
 
