@@ -46,6 +46,8 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
   [/^KUBELAB_KIND_EXTRAS=\S+ kind/, 'tests/kind-hollow.long.test.ts'],
   [/^(\.\/kubelab kind|kind|export PATH="\$PWD\/bin:)/, 'tests/kind.long.test.ts'],
   [/--cni none|kube-flannel\.yml|=Ready nodes --all$/, 'tests/cni.long.test.ts'],
+  [/^\.\/kubelab why( -n shop| -A)? +#/, 'tests/why-scan.long.test.ts'],
+  [/npm run test:long tests\/disk/, 'tests/disk/saves.long.test.ts'],
   [/^helm /, 'tests/charts.long.test.ts'],
   [/^\.\/kubelab (up --init systemd|ssh|why node\/node-2$)/, 'tests/systemd.long.test.ts'],
   [/\/etc\/kubernetes\/(pki\/etcd|manifests\/etcd\.yaml)$| \/opt\/etcd\.db/, 'tests/systemd.long.test.ts'],
