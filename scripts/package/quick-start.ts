@@ -47,10 +47,10 @@ export const tablesAsFiles: Plugin = {
  */
 export const builtinsOnDemand: Plugin = {
   name: 'builtins-on-demand',
-  // Skip the library and `user-folders.ts`, which it shares with the CLI. Both run in the user's Node.js, which may be too old to have
-  // `getBuiltinModule`.
+  // Skip the library and the files that it shares with the CLI. They run in the user's Node.js, which may be
+  // too old to have `getBuiltinModule`.
   renderChunk: (code, { fileName, moduleIds }) =>
-    fileName === 'index.js' || moduleIds.some((id) => id.endsWith('/cli/src/user-folders.ts'))
+    fileName === 'index.js' || moduleIds.some((id) => /\/src\/(user-folders|remove-tree)\.ts$/.test(id))
       ? null
       : code.replaceAll(
           /^import (?:([\w$]+),? )?(?:(\{[^}]*\}) )?from ("node:[\w/]+");$/gm,

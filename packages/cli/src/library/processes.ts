@@ -2,7 +2,7 @@
  * Runs a lab's operations in a helper process (`serve.ts`), because the operations need Node 24, change `process.env` and handle signals.
  *
  * This file and `index.ts` run in the user's own process, which may use any Node version from 18 on. The only other kubelab code that they
- * may import is therefore `user-folders.ts`.
+ * may import is therefore `user-folders.ts`, `errors.ts` and `remove-tree.ts`.
  */
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
