@@ -5,6 +5,7 @@ import { suite, test } from 'node:test';
 import { definitionNames, definitionOf } from '@kubelab/api/server';
 import { KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
 import { bareDiscards, bareRecursiveDeletes } from './tidy/discards.ts';
+import { FOLDER_LAYERS } from './tidy/folder-layers.ts';
 import { modeTests } from './tidy/modes.ts';
 import { importsOf, readSourceFiles, sourceFile } from './tidy/source-files.ts';
 import {
@@ -54,22 +55,6 @@ const LAYERS: Readonly<Record<string, number>> = {
   cli: 8,
 };
 
-/** The files and folders in `packages/cli/src`, from the bottom up. Each may only import from lower layers. */
-const CLI_LAYERS = [
-  ['core', 'disk-errors.ts', 'reporter.ts', 'suggestions.ts', 'kubelab-version.ts', 'this-command.ts'],
-  ['archive-file.ts', 'output.ts', 'replace-file.ts', 'user-folders.ts', 'yaml-file.ts'],
-  ['command.ts', 'terminal.ts', 'demo', 'doctor', 'join', 'kubeconfig'],
-  ['cluster', 'completion', 'kubectl'],
-  ['forbidden', 'kind', 'status', 'trace'],
-  ['backup', 'record', 'up'],
-  ['operations'],
-  ['crashtest', 'learn'],
-  ['commands'],
-  ['library'],
-  ['main.ts'],
-  ['index.ts'],
-];
-
 const LINE_LENGTH_MAX = 140;
 const MODE_TESTS_MAX = 25;
 
@@ -104,9 +89,11 @@ suite('tidy', () => {
     assert.deepEqual(wrong, []);
   });
 
-  test('the folders of cli import only from lower layers', () => {
-    assert.deepEqual(upwardImports(everything, 'packages/cli/src/', CLI_LAYERS), []);
-  });
+  for (const [pkg, layers] of Object.entries(FOLDER_LAYERS)) {
+    test(`the folders of ${pkg} import only from lower layers`, () => {
+      assert.deepEqual(upwardImports(everything, `packages/${pkg}/src/`, layers), []);
+    });
+  }
 
   test('the dashboard is not used as a library', () => {
     // Two imports are allowed: the supervisor needs one to run the dashboard, and recordings need the other to embed the dashboard's built

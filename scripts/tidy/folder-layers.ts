@@ -1,0 +1,20 @@
+/**
+ * The files and folders in a package's `src`, from the bottom up. Each may only import from lower layers, so
+ * those in one layer are independent of each other.
+ */
+export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = {
+  cli: [
+    ['core', 'disk-errors.ts', 'reporter.ts', 'suggestions.ts', 'kubelab-version.ts', 'this-command.ts'],
+    ['archive-file.ts', 'output.ts', 'replace-file.ts', 'user-folders.ts', 'yaml-file.ts'],
+    ['command.ts', 'terminal.ts', 'demo', 'doctor', 'join', 'kubeconfig'],
+    ['cluster', 'completion', 'kubectl'],
+    ['forbidden', 'kind', 'status', 'trace'],
+    ['backup', 'record', 'up'],
+    ['operations'],
+    ['crashtest', 'learn'],
+    ['commands'],
+    ['library'],
+    ['main.ts'],
+    ['index.ts'],
+  ],
+};
