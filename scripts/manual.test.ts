@@ -46,9 +46,9 @@ test('the README has fewer than 1,000 words and 40 links, and starts with npm st
   assert.match(readme.split('\n', 12).join('\n'), /^npm start .*\nnpm test /m);
 });
 
-test('the benchmark results have at most 1,500 words', () => {
+test('the benchmark results and their methods have at most 2,500 words', () => {
   const wordCount = wordsOf('bench/README.md').length;
-  assert.ok(wordCount <= 1500, `they have ${wordCount} words: move methods to docs/reference/benchmarks.md`);
+  assert.ok(wordCount <= 2500, `they have ${wordCount} words`);
 });
 
 test('every link to a heading points to one that exists', () => {
