@@ -29,15 +29,20 @@ async function checkExample(lab: TestLab): Promise<void> {
   const spec = podSpec({ envFrom: [{ secretRef: { name: 'login' } }] });
   const shop = { ...workload('Deployment', spec), metadata: { name: 'shop' } };
   await lab.kubectlOk(['create', '-f', '-'], { input: JSON.stringify(shop) });
+  await lab.kubectlOk(['create', 'namespace', 'demo']);
+  await lab.kubectlOk(['-n', 'demo', 'create', '-f', '-'], { input: JSON.stringify(shop) });
+  await lab.kubectlOk(['-n', 'demo', 'expose', 'deployment/shop', '--port=80']);
   const masked = (text: string) => text.replaceAll(/shop-\w+-\w+/g, 'POD');
+  const examples = { 'README.md': 'why -n demo', 'docs/troubleshooting.md': 'why deployment/shop' };
   const isShown = async () => {
-    const answer = masked(await lab.ok(['why', 'deployment/shop']));
-    for (const page of ['README.md', 'docs/troubleshooting.md'])
-      assert.equal(masked(shownOutput(page, './kubelab why deployment/shop')), answer, page);
+    for (const [page, command] of Object.entries(examples)) {
+      const answer = masked(await lab.ok(command.split(' ')));
+      assert.equal(masked(shownOutput(page, `./kubelab ${command}`)), answer, page);
+    }
     return true;
   };
-  await eventually('why prints the example', isShown, 60_000, 500);
-  await lab.kubectlOk(['delete', 'deployment/shop']);
+  await eventually('why prints the examples', isShown, 60_000, 500);
+  await lab.kubectlOk(['delete', 'deployment/shop', 'namespace/demo']);
 }
 
 /** Checks that `why` and `trace` accept the same forms of arguments as kubectl. */
