@@ -66,6 +66,7 @@ api/network:
   ClientIPConfig: timeoutSeconds
   Endpoint: conditions hints
   EndpointHints: forNodes forZones
+  LoadBalancerIngress: ipMode
   NetworkPolicySpec: policyTypes
   PodDNSConfig: nameservers
   PodSpec: dnsPolicy
@@ -626,7 +627,6 @@ missing-without-warning:
   DeviceTaintRule: status
   Info: emulationMajor emulationMinor minCompatibilityMajor minCompatibilityMinor
   ListMeta: shardInfo
-  LoadBalancerIngress: ipMode
   NodeSystemInfo: swap
   PodGroup: status
   PodStatus: nodeAllocatableResourceClaimStatuses
