@@ -17,4 +17,26 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     ['main.ts'],
     ['index.ts'],
   ],
+  kubelet: [
+    // Rules and helpers
+    ['core', 'files.ts', 'http-error.ts', 'loops.ts'],
+    // Inputs
+    ['flags.ts'],
+    ['config-file.ts', 'machine'],
+    ['context.ts'],
+    // Services
+    ['certificates', 'network', 'objects', 'plugins', 'runtime'],
+    ['images', 'logs'],
+    ['volumes'],
+    // The node and its pods
+    ['node'],
+    ['manifests', 'optional'],
+    ['pods'],
+    // The program
+    ['create-context.ts'],
+    ['kubelet.ts'],
+    ['server'],
+    ['member.ts', 'released'],
+    ['container-inputs.ts', 'index.ts', 'main.ts'],
+  ],
 };

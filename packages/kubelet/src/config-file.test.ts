@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parseFlags } from '@kubelab/component-base';
 import { kubeletConfiguration, readKubeletConfig } from './config-file.ts';
 import { kubeletFlags } from './flags.ts';
-import { evictionThresholds } from './node/node-facts.ts';
+import { evictionThresholds } from './machine/node-facts.ts';
 import { parseTaints } from './node/node-reporter.ts';
 
 test('a KubeletConfiguration is mapped to flags, and unsupported fields are reported', () => {

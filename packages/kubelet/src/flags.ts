@@ -1,6 +1,6 @@
 /**
  * All flags of the kubelet. To find the code that uses a flag, search for the flag's name. The flags for capacity, reservations and
- * eviction thresholds are read in `node/node-facts.ts`.
+ * eviction thresholds are read in `machine/node-facts.ts`.
  */
 import { quantityValue } from '@kubelab/api/quantity';
 import type { Flags, FlagSpec } from '@kubelab/component-base';

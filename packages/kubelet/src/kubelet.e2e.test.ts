@@ -8,9 +8,9 @@ import { ConfigMap, type ContainerStatus, Event, getCondition, Node, Pod, Secret
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { createLogger, realClock } from '@kubelab/component-base';
 import { eventually, longTest, test } from '@kubelab/component-base/testing';
+import type { Runtime } from './core/runtime.ts';
 import { startDonglePlugin } from './optional/devices/testing/dongle-plugin.ts';
 import { dockerRuntime } from './runtime/docker/docker-runtime.ts';
-import type { Runtime } from './runtime/types.ts';
 import { engineSkipReason, importBusybox, type OwnEngine, startOwnEngine } from './testing/own-engine.ts';
 import { NODE_NAME, startTestKubelet, type TestKubelet, testPod } from './testing/test-kubelet.ts';
 

@@ -1,7 +1,9 @@
 import type { Tally } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
-import { createContext, type KubeletContext, type KubeletOptions } from './context.ts';
+import type { KubeletContext, KubeletOptions } from './context.ts';
+import type { PodWorkers } from './core/pod-workers.ts';
 import type { NodeObject } from './core/types.ts';
+import { createContext } from './create-context.ts';
 import { ImageManager } from './images/image-manager.ts';
 import { pullRecords } from './images/pull-records.ts';
 import { LogFiles } from './logs/log-files.ts';
@@ -14,18 +16,16 @@ import { shutDown, type ShutdownPeriods } from './node/graceful-shutdown.ts';
 import { renewNodeLease } from './node/node-lease.ts';
 import { NodeReporter } from './node/node-reporter.ts';
 import { podCgroups } from './node/pod-cgroups.ts';
+import { ObjectStore } from './objects/object-store.ts';
+import { TokenManager } from './objects/token-manager.ts';
 import type { OptionalPart } from './optional/part.ts';
 import { loadOptionalParts } from './optional/parts.ts';
 import { registerDrivers } from './plugins/plugin-registry.ts';
 import { PodManager } from './pods/pod-manager.ts';
-import type { PodWorkers } from './pods/pod-workers.ts';
 import { Prober } from './pods/prober.ts';
 import { StatusWriter } from './pods/status-writer.ts';
 import { UserNamespaces } from './pods/user-namespaces.ts';
-import { fromReleased, type ReleasedOptions } from './released-options.ts';
 import { nodeVolumes } from './volumes/node-volumes.ts';
-import { ObjectStore } from './volumes/object-store.ts';
-import { TokenManager } from './volumes/token-manager.ts';
 import type { VolumeManager } from './volumes/volume-manager.ts';
 
 export interface Kubelet {
@@ -36,6 +36,8 @@ export interface Kubelet {
   /** The counters for `/metrics`. */
   readonly terminations: Tally;
   readonly userNamespaceCounters: readonly Tally[];
+  /** Rejects if an optional part has invalid flags or state. Await it to get that error before `run`. */
+  readonly partsLoaded: Promise<unknown>;
   /** Runs until the signal is aborted. The pods keep running. `onJoined` is called when the node is registered and knows its pods. */
   run(signal: AbortSignal, onJoined?: () => void): Promise<void>;
   /** Call this before the node shuts down. Resolves when its pods have terminated or their grace period is over. */
@@ -44,12 +46,9 @@ export interface Kubelet {
 
 /**
  * Assembles the kubelet. Each part depends only on parts created before it, and no part opens a connection before `run`.
- *
- * The result is both a kubelet and a promise. Awaiting it is optional, and reports invalid flags for the optional parts before `run` is
- * called.
  */
-export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubelet & Promise<Kubelet> {
-  const context = createContext('flags' in options ? options : fromReleased(options));
+export function createKubelet(options: KubeletOptions): Kubelet {
+  const context = createContext(options);
   const { client, clock, flags, informers, log, runtime, workers } = context;
 
   // The components that report the node's status and manage its network.
@@ -95,7 +94,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
   const caretakers = runtime.isHollow ? [] : createCaretakers(context, reporter, volumes);
 
   async function run(signal: AbortSignal, onJoined?: () => void): Promise<void> {
-    await loaded;
+    await partsLoaded;
     // 1. The container runtime and static pods, which work without an API server.
     const loops = [pods.run(signal)];
     for (const part of parts) await part.start?.(signal);
@@ -144,18 +143,18 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
     workers.kickAll();
   }
 
-  const kubelet: Kubelet = {
+  const partsLoaded = loadOptionalParts({ ...context, reporter, tokens }, parts);
+  partsLoaded.catch(harmless('run() reports the error'));
+  return {
     pods: workers,
     volumes,
     probes: prober.outcomes,
     terminations: statuses.terminations,
     userNamespaceCounters: [userNamespaces.started, userNamespaces.failed],
+    partsLoaded,
     run,
     shutDown: (periods) => shutDown({ ...context, reporter, statuses }, periods),
   };
-  const loaded = loadOptionalParts({ ...context, reporter, tokens }, parts).then(() => kubelet);
-  loaded.catch(harmless('run() reports the error'));
-  return Object.assign(loaded, kubelet);
 }
 
 function createCaretakers(context: KubeletContext, reporter: NodeReporter, volumes: VolumeManager) {

@@ -12,10 +12,10 @@ import { kubeletFlags } from './flags.ts';
 import { findImageSources } from './images/image-sources.ts';
 import { createKubelet } from './kubelet.ts';
 import { Pause } from './loops.ts';
+import { nodeFacts } from './machine/node-facts.ts';
+import { PodCidrFile } from './machine/pod-cidr.ts';
+import { readMachine } from './machine/system-info.ts';
 import { shutdownPeriods } from './node/graceful-shutdown.ts';
-import { nodeFacts } from './node/node-facts.ts';
-import { PodCidrFile } from './node/pod-cidr.ts';
-import { readMachine } from './node/system-info.ts';
 import { createRuntime } from './runtime/create-runtime.ts';
 import { serveHealthPort } from './server/health-port.ts';
 import { servePort } from './server/serve-port.ts';
@@ -100,7 +100,8 @@ async function start(
   // 3. The parts that run pods, and the port for logs, exec and metrics.
   const imageSources = await findImageSources(flags);
   const options = { flags, facts, client, runtime, imageSources, podCidr, clock, log, random };
-  const agent = await createKubelet(options);
+  const agent = createKubelet(options);
+  await agent.partsLoaded;
   await servePort({ ...context, ...options }, agent);
   await serveHealthPort(context, runtime.isHollow);
 

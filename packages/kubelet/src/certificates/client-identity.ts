@@ -5,7 +5,7 @@ import { type ComponentContext, errorMessage } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { kubeconfigText } from '@kubelab/pki/kubeconfig';
 import type { kubeletFlags } from '../flags.ts';
-import type { NodeFacts } from '../node/node-facts.ts';
+import type { NodeFacts } from '../machine/node-facts.ts';
 import { type CertificateFile, describe, readCertificateFile } from './certificate-file.ts';
 import { requestCertificate, type WantedCertificate } from './request-certificate.ts';
 import { rotate } from './rotation.ts';

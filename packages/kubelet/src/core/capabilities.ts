@@ -2,7 +2,7 @@
  * Limits a container's Linux capabilities to those that its node has. The runtime would refuse to start a container that requests a
  * capability that the node lacks.
  */
-import type { ContainerSecurity } from '../runtime/types.ts';
+import type { ContainerSecurity } from './runtime.ts';
 
 /** All Linux capabilities, in the order in which the kernel numbers them. */
 export const CAPABILITIES: readonly string[] = (

@@ -1,9 +1,9 @@
 import { rfc3339 } from '@kubelab/component-base';
 import type { DeepReadonly } from '@kubelab/client';
-import type { ContainerRecord } from '../runtime/types.ts';
 import type { ProbeResults } from './plan-pod.ts';
 import type { Allocation } from './resize.ts';
 import { ALL_RESTARTING, LOST_EXIT_CODE, shouldRestart } from './restart-policy.ts';
+import type { ContainerRecord } from './runtime.ts';
 import {
   type ContainerState,
   type ContainerStatus,

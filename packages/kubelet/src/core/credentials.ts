@@ -1,6 +1,6 @@
 /** Finds the image pull secrets of a pod that apply to an image. Upstream: `credentialprovider/keyring.go`. */
-import type { RegistryCredentials } from '../runtime/types.ts';
 import { registryOf } from './image-names.ts';
+import type { RegistryCredentials } from './runtime.ts';
 
 interface AuthEntry {
   readonly username?: string;

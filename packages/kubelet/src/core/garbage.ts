@@ -1,8 +1,8 @@
 /**
  * Determines which images and containers can be removed from a node. Upstream: `images/image_gc_manager.go` and `kuberuntime_gc.go`.
  */
-import type { ContainerRecord, ImageInfo } from '../runtime/types.ts';
 import type { Measurement } from './eviction-thresholds.ts';
+import type { ContainerRecord, ImageInfo } from './runtime.ts';
 
 export interface ImageGcPolicy {
   /** If disk usage exceeds this fraction, images are removed until usage is below `lowShare`. A value of 1 disables this. */

@@ -1,4 +1,4 @@
-import type { PodSandboxConfig } from '../runtime/types.ts';
+import type { PodSandboxConfig } from './runtime.ts';
 
 export interface HostsInput {
   /** The pod's IP addresses. Empty for a `hostNetwork` pod. */

@@ -1,6 +1,6 @@
 import { fnv1a32 } from '@kubelab/api';
+import type { PodIdentity } from './runtime.ts';
 import type { ContainerSpec } from './types.ts';
-import type { PodIdentity } from '../runtime/types.ts';
 
 /** The labels that a restarted kubelet uses to recognize its containers. The first six are the same as upstream's. */
 export const LABEL = {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { ContainerRecord } from '../runtime/types.ts';
 import {
   evictionMessage,
   metThresholds,
@@ -9,10 +8,11 @@ import {
   quantity,
   rankForEviction,
 } from './eviction.ts';
+import { storageProblem } from './eviction-for-storage.ts';
 import { parseThresholds, reservedByThresholds, softThresholds } from './eviction-thresholds.ts';
 import { deadContainersToRemove, type ImageUse, imagesToRemove } from './garbage.ts';
-import { storageProblem } from './eviction-for-storage.ts';
 import { allocatableOf, parseReserved } from './node-status.ts';
+import type { ContainerRecord } from './runtime.ts';
 import type { PodObject } from './types.ts';
 
 const MiB = 2 ** 20;

@@ -1,5 +1,5 @@
 /** Computes a node's routes and nftables rules. This module only returns them, and does not apply them. */
-import type { PortMapping } from '../runtime/types.ts';
+import type { PortMapping } from './runtime.ts';
 import type { NodeObject, PodObject } from './types.ts';
 import { hostPort, type IpFamily, ipFamilyOf, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
 

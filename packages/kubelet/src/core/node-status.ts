@@ -11,7 +11,7 @@ import {
   transitionTime,
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import type { EngineFeatures } from '../runtime/types.ts';
+import type { EngineFeatures } from './runtime.ts';
 import { featureStatus } from './runtime-features.ts';
 
 export interface NodeStatusInput {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ContainerRecord } from '../runtime/types.ts';
 import { containerHash } from './names.ts';
 import { planPod, type ProbeResults } from './plan-pod.ts';
+import type { ContainerRecord } from './runtime.ts';
 import type { ContainerSpec, PodObject, PodRuntime, PodStatus } from './types.ts';
 
 const identity = { name: 'p', namespace: 'default', uid: 'u' };

@@ -8,7 +8,7 @@
  *   POD-4  the plan that stops a container also tries to restart it, whatever its exit code
  */
 import { assert } from '@kubelab/component-base';
-import type { ContainerRecord, PodSandbox } from '../runtime/types.ts';
+import { containerHash } from './names.ts';
 import {
   type Ended,
   initRestartsAfter,
@@ -17,6 +17,7 @@ import {
   runsToRestart,
   shouldRestart,
 } from './restart-policy.ts';
+import type { ContainerRecord, PodSandbox } from './runtime.ts';
 import {
   containerStatusesOf,
   type ContainerSpec,
@@ -28,7 +29,6 @@ import {
   type PodStatus,
   podContainers,
 } from './types.ts';
-import { containerHash } from './names.ts';
 import type { DeepReadonly } from '@kubelab/client';
 
 export interface ProbeResults {

@@ -1,7 +1,7 @@
 /** The cgroups of pods and of their QoS classes. Upstream: `cm/helpers_linux.go` and `cm/qos_container_manager_linux.go`. */
 import { podLimits, podQosClass, podRequests } from '@kubelab/api';
-import { CPU_PERIOD_US } from '../runtime/types.ts';
 import { cpuQuota, cpuShares, limitOf, type NodeSize } from './resources.ts';
+import { CPU_PERIOD_US } from './runtime.ts';
 import type { PodObject } from './types.ts';
 
 export type CgroupVersion = 1 | 2;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ContainerRecord } from '../runtime/types.ts';
 import { podStatus, type PodStatusInput } from './pod-status.ts';
+import type { ContainerRecord } from './runtime.ts';
 import type { PodObject, PodRuntime, PodStatus } from './types.ts';
 
 const identity = { name: 'p', namespace: 'default', uid: 'u' };

@@ -8,13 +8,13 @@
 import { getCondition, isPodTerminal, podRequests, quantityOf } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
 import type { DeepReadonly } from '@kubelab/client';
-import type { ContainerRecord, PodSandbox } from '../runtime/types.ts';
 import type { Refusal } from './admission.ts';
 import { containerStatus, LOST, type WaitingReason } from './container-status.ts';
-import { podConditions } from './pod-conditions.ts';
 import type { ProbeResults } from './plan-pod.ts';
+import { podConditions } from './pod-conditions.ts';
 import type { Allocation, ResizeProblem, Resources } from './resize.ts';
 import { ALL_RESTARTING, initRestartsAfter, restartsAfter, runsToRestart } from './restart-policy.ts';
+import type { ContainerRecord, PodSandbox } from './runtime.ts';
 import {
   type ContainerStatus,
   containerStatusesOf,

@@ -11,7 +11,7 @@ import {
   semanticEqual,
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import type { AppliedResources, ContainerRecord, ContainerResources } from '../runtime/types.ts';
+import type { AppliedResources, ContainerRecord, ContainerResources } from './runtime.ts';
 import { containerStatusesOf, type ContainerSpec, podContainers, type PodObject } from './types.ts';
 
 export type Resources = DeepReadonly<ResourceRequirements> | undefined;

@@ -6,7 +6,7 @@ import {
   CPU_PERIOD_US,
   type NamespaceOptions,
   type SeccompProfile,
-} from '../runtime/types.ts';
+} from './runtime.ts';
 import type { ContainerSpec, PodObject } from './types.ts';
 
 const SHARES_PER_CPU = 1024;

@@ -1,7 +1,7 @@
 /** Decides whether a container that has exited is restarted. Upstream: `ShouldContainerBeRestarted`. */
 import { getCondition } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import type { ContainerRecord } from '../runtime/types.ts';
+import type { ContainerRecord } from './runtime.ts';
 import { type ContainerSpec, newestByName, podContainers, type PodObject, type PodStatus } from './types.ts';
 
 /** The state and exit code of a container. */

@@ -1,6 +1,6 @@
 /** Pod settings that only some container runtimes support, and how the node reports that support. */
 import type { NodeStatus } from '@kubelab/api';
-import type { EngineFeatures, HandlerFeatures, Mount } from '../runtime/types.ts';
+import type { EngineFeatures, HandlerFeatures, Mount } from './runtime.ts';
 import type { ContainerSpec, PodObject } from './types.ts';
 
 const NEWER_RUNTIME = 'on the host, and create the lab with --driver netns --runtime containerd';

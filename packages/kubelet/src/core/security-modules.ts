@@ -1,6 +1,6 @@
 /** Checks whether this node's engine supports the security features that a pod requires. */
 import type { AppArmorProfile, SELinuxOptions } from '@kubelab/api';
-import type { EngineFeatures } from '../runtime/types.ts';
+import type { EngineFeatures } from './runtime.ts';
 import type { ContainerSpec, PodObject } from './types.ts';
 
 export const NO_FEATURES: EngineFeatures = { appArmor: false, seLinux: false, userNamespaces: false };

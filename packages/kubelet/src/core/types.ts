@@ -10,7 +10,7 @@ import {
   type Volume,
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import type { ContainerRecord, PodIdentity, PodSandbox } from '../runtime/types.ts';
+import type { ContainerRecord, PodIdentity, PodSandbox } from './runtime.ts';
 
 /** Objects from a cache, which are read-only. */
 export type PodObject = DeepReadonly<Pod>;

@@ -3,8 +3,9 @@ import { errorMessage } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import type { PullSecret } from '../core/credentials.ts';
 import { registryOf } from '../core/image-names.ts';
-import { ARCH, type ImageInfo } from '../runtime/types.ts';
-import { ANY_ID, type ImageCopy, type ImageScope, type ImageSource } from './image-sources.ts';
+import type { ImageCopy, ImageScope, ImageSource } from '../core/image-source.ts';
+import { ARCH, type ImageInfo } from '../core/runtime.ts';
+import { ANY_ID } from './image-sources.ts';
 import type { PullRecords } from './pull-records.ts';
 
 export interface ImageFetcherOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {

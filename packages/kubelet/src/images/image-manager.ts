@@ -5,11 +5,11 @@ import type { KubeletContext } from '../context.ts';
 import { Backoff } from '../core/backoff.ts';
 import { credentialsFor, parseDockerConfig, type PullSecret } from '../core/credentials.ts';
 import { imageNameProblem, pullPolicyOf } from '../core/image-names.ts';
+import type { ImageInfo } from '../core/runtime.ts';
 import type { ContainerSpec, PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
+import type { ObjectStore } from '../objects/object-store.ts';
 import { hollowPull } from '../runtime/hollow/hollow-run.ts';
-import type { ImageInfo } from '../runtime/types.ts';
-import type { ObjectStore } from '../volumes/object-store.ts';
 import { ImageFetcher, type ImageFetcherOptions, type Offer, type WantedImage } from './image-fetcher.ts';
 
 /** An image error whose `reason` is reported as the container's waiting reason. */

@@ -11,12 +11,13 @@ import { FakeKubeClient } from '@kubelab/client/testing';
 import { silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
+import type { ImageSource } from '../core/image-source.ts';
+import type { ImageInfo, RegistryCredentials } from '../core/runtime.ts';
 import type { PodObject } from '../core/types.ts';
+import { ObjectStore } from '../objects/object-store.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
-import type { ImageInfo, RegistryCredentials } from '../runtime/types.ts';
-import { ObjectStore } from '../volumes/object-store.ts';
 import { ImageError, ImageManager } from './image-manager.ts';
-import { folderSource, type ImageSource, serverSource } from './image-sources.ts';
+import { folderSource, serverSource } from './image-sources.ts';
 
 const pod: PodObject = {
   metadata: { name: 'p', namespace: 'default', uid: 'u1', resourceVersion: '1', creationTimestamp: '' },

@@ -7,11 +7,11 @@ import { Secret } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { realClock, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
+import type { RegistryCredentials } from '../core/runtime.ts';
 import type { KubeletFlags } from '../flags.ts';
+import { ObjectStore } from '../objects/object-store.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
-import type { RegistryCredentials } from '../runtime/types.ts';
 import { testFlags } from '../testing/test-kubelet.ts';
-import { ObjectStore } from '../volumes/object-store.ts';
 import { ImageError, ImageManager } from './image-manager.ts';
 import { PullRecords } from './pull-records.ts';
 

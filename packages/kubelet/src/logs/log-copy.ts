@@ -2,10 +2,11 @@ import { appendFile, mkdir, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { Clock } from '@kubelab/component-base';
+import type { ContainerRecord, Runtime } from '../core/runtime.ts';
 import { sizeOf } from '../files.ts';
+import type { LogLimits } from '../runtime/log-limits.ts';
 import { sinkOf } from '../runtime/sinks.ts';
-import type { ContainerRecord, Runtime } from '../runtime/types.ts';
-import { type LogLimits, rotate } from './rotate.ts';
+import { rotate } from './rotate.ts';
 
 /** A Docker engine splits longer lines into pieces of this size. */
 const PIECE_BYTES = 16 * 1024;

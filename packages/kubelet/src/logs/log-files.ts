@@ -5,16 +5,17 @@ import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import type { KubeletContext } from '../context.ts';
 import { containerLogPath, podUidOfFolder } from '../core/names.ts';
+import type { PodWorkers } from '../core/pod-workers.ts';
+import type { ContainerRecord } from '../core/runtime.ts';
 import { isStaticPod } from '../core/static-pod.ts';
 import type { PodObject } from '../core/types.ts';
 import { namesIn, sizeOf } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
 import { repeat } from '../loops.ts';
-import type { PodWorkers } from '../pods/pod-workers.ts';
-import type { ContainerRecord } from '../runtime/types.ts';
+import { type LogLimitFlags, logLimits } from '../runtime/log-limits.ts';
 import { LogCopy } from './log-copy.ts';
 import { linkFolder, linkName } from './log-links.ts';
-import { type LogLimitFlags, logLimits, rotate } from './rotate.ts';
+import { rotate } from './rotate.ts';
 
 export interface LogFilesOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
   readonly flags: Pick<KubeletFlags, 'pod-logs-dir'> & LogLimitFlags;

@@ -3,7 +3,7 @@ import { mkdir, readdir, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import { containerLogPath } from '../core/names.ts';
-import type { ContainerRecord, Runtime } from '../runtime/types.ts';
+import type { ContainerRecord, Runtime } from '../core/runtime.ts';
 
 const FILE_NAME_BYTES_MAX = 255;
 

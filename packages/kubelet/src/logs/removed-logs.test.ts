@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { realClock, silentLogger } from '@kubelab/component-base';
-import type { Runtime } from '../runtime/types.ts';
+import type { Runtime } from '../core/runtime.ts';
 import { keepingLogs, type RemovedLogsOptions } from './removed-logs.ts';
 
 test("the oldest pods' logs are deleted when space runs out, including logs from before a kubelet restart", async (t) => {

@@ -6,10 +6,10 @@ import { expecting, ifMissing } from '@kubelab/component-base/errors';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { containerLogPath, podLogFolder } from '../core/names.ts';
+import type { PodWorkers } from '../core/pod-workers.ts';
+import type { ContainerRecord, PodIdentity, Runtime } from '../core/runtime.ts';
 import { namesIn } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
-import type { PodWorkers } from '../pods/pod-workers.ts';
-import type { ContainerRecord, PodIdentity, Runtime } from '../runtime/types.ts';
 import { LogCopy } from './log-copy.ts';
 
 export interface RemovedLogsOptions {

@@ -1,10 +1,10 @@
 import { ignoring, isStatus, objectKey, Pod } from '@kubelab/api';
 import { logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
+import { isRolledBack } from '../core/pod-version.ts';
 import { isStaticPod, mirroredUid, mirrorOf } from '../core/static-pod.ts';
 import type { PodObject } from '../core/types.ts';
 import type { NodeReporter } from '../node/node-reporter.ts';
-import { isRolledBack } from '../pods/status-writer.ts';
 
 export interface MirrorPodsOptions extends Pick<KubeletContext, 'client' | 'clock' | 'log' | 'workers'> {
   readonly reporter: Pick<NodeReporter, 'node'>;

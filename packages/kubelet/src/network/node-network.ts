@@ -19,13 +19,13 @@ import {
   type RulesInput,
   wantedRoutes,
 } from '../core/node-network.ts';
+import type { PodWorkers } from '../core/pod-workers.ts';
 import type { NodeObject } from '../core/types.ts';
 import { readState } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
 import { Pause } from '../loops.ts';
-import type { PodCidrFile } from '../node/pod-cidr.ts';
-import type { PodWorkers } from '../pods/pod-workers.ts';
-import { runCommand } from './commands.ts';
+import { runCommand } from '../machine/commands.ts';
+import type { PodCidrFile } from '../machine/pod-cidr.ts';
 
 /** The protocol number that marks the kubelet's routes, so that it does not change any other routes. */
 const ROUTE_PROTOCOL = '201';

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { getCondition, Node, Pod } from '@kubelab/api';
 import { realClock, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
+import { PodWorkers } from '../core/pod-workers.ts';
 import type { PodObject } from '../core/types.ts';
-import { PodWorkers } from '../pods/pod-workers.ts';
 import { NODE_NAME, startTestKubelet, testPod } from '../testing/test-kubelet.ts';
 import { endPods } from './graceful-shutdown.ts';
 

@@ -3,7 +3,6 @@ import type { KubeletContext } from '../context.ts';
 import { isCritical } from '../core/eviction.ts';
 import { GRACE_SECONDS_DEFAULT, type PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
-import type { StatusWriter } from '../pods/status-writer.ts';
 import type { NodeReporter } from './node-reporter.ts';
 
 /** Upstream's reason and message (`pkg/kubelet/nodeshutdown`). */
@@ -39,7 +38,7 @@ export function shutdownPeriods(flags: KubeletFlags, isNodeShutdown: boolean): S
 
 interface ShutdownDeps extends KubeletContext {
   readonly reporter: NodeReporter;
-  readonly statuses: StatusWriter;
+  readonly statuses: { flush(podUid: string): Promise<void> };
 }
 
 export async function shutDown(deps: ShutdownDeps, periods: ShutdownPeriods): Promise<void> {

@@ -23,9 +23,9 @@ import {
   OWN_CONDITIONS,
   withoutHeartbeats,
 } from '../core/node-status.ts';
+import type { EngineFeatures, ImageInfo } from '../core/runtime.ts';
 import type { NodeObject } from '../core/types.ts';
 import { Pause } from '../loops.ts';
-import type { EngineFeatures, ImageInfo } from '../runtime/types.ts';
 
 /** What other parts of the kubelet know about the node. */
 export interface NodeState {

@@ -1,6 +1,6 @@
 import type { Measurement, Measurements } from '../core/eviction-thresholds.ts';
+import type { ContainerStats } from '../core/runtime.ts';
 import { textOrEmpty } from '../files.ts';
-import type { ContainerStats } from '../runtime/types.ts';
 import { diskFigures } from '../volumes/volume-usage.ts';
 
 export interface NodeSignalsOptions {

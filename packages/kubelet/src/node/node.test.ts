@@ -7,9 +7,9 @@ import { Lease, Node } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
+import { PodCidrFile } from '../machine/pod-cidr.ts';
+import { systemInfo } from '../machine/system-info.ts';
 import { renewNodeLease } from './node-lease.ts';
-import { PodCidrFile } from './pod-cidr.ts';
-import { systemInfo } from './system-info.ts';
 
 function startLease() {
   const clock = new FakeClock();

@@ -2,8 +2,8 @@
 import { harmless } from '@kubelab/component-base/errors';
 import type { PodUsage } from '../core/eviction.ts';
 import type { LocalUsage } from '../core/eviction-for-storage.ts';
+import type { Runtime } from '../core/runtime.ts';
 import type { PodObject } from '../core/types.ts';
-import type { Runtime } from '../runtime/types.ts';
 import type { VolumeManager } from '../volumes/volume-manager.ts';
 
 interface UsageSources {

@@ -1,12 +1,12 @@
 import { errorMessage } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import type { Refusal } from '../core/admission.ts';
+import type { CpusetResources, DeviceMapping, Mount } from '../core/runtime.ts';
 import type { ContainerSpec, NodeObject, PodObject, PodStatus } from '../core/types.ts';
 import type { NodeReporter } from '../node/node-reporter.ts';
-import type { PluginSet, RegisteredPlugin } from '../plugins/plugin-set.ts';
-import type { CpusetResources, DeviceMapping, Mount } from '../runtime/types.ts';
+import type { TokenManager } from '../objects/token-manager.ts';
+import type { DriversOfType } from '../plugins/plugin-set.ts';
 import type { DriverVolumes } from '../volumes/driver-volumes.ts';
-import type { TokenManager } from '../volumes/token-manager.ts';
 
 /** The argument passed to `createPart`, which each optional part exports from its `part.ts`. */
 export interface PartContext extends KubeletContext {
@@ -27,7 +27,7 @@ export interface OptionalPart {
   /** Called whenever this node's Node object changes. */
   onNode?(node: NodeObject): Promise<void>;
   /** A plugin type, and the drivers of that type that register with this optional part of the kubelet. */
-  readonly drivers?: readonly [type: string, drivers: PluginSet<RegisteredPlugin>];
+  readonly drivers?: DriversOfType;
   readonly volumes?: DriverVolumes;
   /** The node's CPUs that can be assigned exclusively to a container. `cpusOf` returns the CPUs that a container was assigned. */
   readonly assignableCpus?: readonly number[];

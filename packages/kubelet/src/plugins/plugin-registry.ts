@@ -5,8 +5,7 @@ import { errorMessage, type Timer } from '@kubelab/component-base';
 import { loadProto } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
 import type { KubeletContext } from '../context.ts';
-import type { OptionalPart } from '../optional/part.ts';
-import type { PluginSet, RegisteredPlugin } from './plugin-set.ts';
+import type { DriversOfType, PluginSet, RegisteredPlugin } from './plugin-set.ts';
 
 export interface PluginRegistryOptions extends Pick<KubeletContext, 'clock' | 'log'> {
   /** `/var/lib/kubelet/plugins_registry`, where drivers create a socket. */
@@ -42,7 +41,7 @@ interface Found {
  */
 export async function registerDrivers(
   { clock, facts, log }: KubeletContext,
-  parts: readonly OptionalPart[],
+  parts: readonly { readonly drivers?: DriversOfType }[],
   signal: AbortSignal,
 ): Promise<void> {
   if (facts.pluginDir === undefined) return;

@@ -10,6 +10,8 @@ export interface PluginSetOptions<T extends RegisteredPlugin> {
   onChange?(plugins: readonly T[]): Promise<void>;
 }
 
+export type DriversOfType = readonly [type: string, drivers: PluginSet<RegisteredPlugin>];
+
 /** The registered plugins of one type. */
 export class PluginSet<T extends RegisteredPlugin> {
   readonly #options: PluginSetOptions<T>;

@@ -2,12 +2,12 @@
 import { Node, podQosClass } from '@kubelab/api';
 import { admit, type Refusal, shortages } from '../core/admission.ts';
 import { isCritical, pressureRefusal } from '../core/eviction.ts';
+import type { WorkerHandle } from '../core/pod-workers.ts';
 import { victimsFor } from '../core/preemption.ts';
 import { groupsPolicyRefusal } from '../core/runtime-features.ts';
 import { sysctlRefusal } from '../core/sysctls.ts';
 import { GRACE_SECONDS_DEFAULT, type NodeObject, type PodObject } from '../core/types.ts';
 import { type PodDeps, runtimeFeatures } from './deps.ts';
-import type { WorkerHandle } from './pod-workers.ts';
 
 const PREEMPTION = {
   reason: 'Preempting',

@@ -1,8 +1,8 @@
 import { logFailure } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
+import type { EngineFeatures, PodListing, RuntimeEvent, StateEntry } from '../core/runtime.ts';
 import { NO_FEATURES } from '../core/security-modules.ts';
-import type { EngineFeatures, PodListing, RuntimeEvent, StateEntry } from '../runtime/types.ts';
 
 export interface PlegOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
   /** The interval at which all pods are relisted from the runtime, in case an event was lost. */

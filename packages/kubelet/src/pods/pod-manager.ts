@@ -4,15 +4,15 @@ import { logFailure, contain } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { Backoff } from '../core/backoff.ts';
 import { withPlaceholder } from '../core/built-in-container.ts';
+import type { WorkerHandle } from '../core/pod-workers.ts';
+import type { EngineFeatures, PodIdentity, PodListing, StateEntry } from '../core/runtime.ts';
 import { serviceEnv } from '../core/service-env.ts';
 import { isStaticPod, isStaticUid } from '../core/static-pod.ts';
 import { noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
 import { PAUSE_IMAGE } from '../runtime/pause-archive.ts';
-import type { EngineFeatures, PodIdentity, PodListing, StateEntry } from '../runtime/types.ts';
 import type { PodDeps, PodManagerDeps } from './deps.ts';
 import { runPleg } from './pleg.ts';
 import { PodWorker } from './pod-worker.ts';
-import type { WorkerHandle } from './pod-workers.ts';
 
 const RELIST_MS = 10_000;
 

@@ -5,19 +5,19 @@ import { logFailure, type Logger } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { Refusal } from '../core/admission.ts';
 import { planPod, type PodPlan } from '../core/plan-pod.ts';
+import { isRolledBack } from '../core/pod-version.ts';
+import type { WorkerHandle } from '../core/pod-workers.ts';
 import type { PendingResize } from '../core/resize.ts';
+import { RuntimeError, type RuntimeEvent } from '../core/runtime.ts';
 import { GRACE_SECONDS_DEFAULT, noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
-import { RuntimeError, type RuntimeEvent } from '../runtime/types.ts';
 import { admitPod } from './admit-pod.ts';
 import { carryOut, restartAll, SYNC_ERROR, type Worker } from './carry-out.ts';
 import type { PodDeps } from './deps.ts';
 import { PodView } from './pod-view.ts';
-import type { WorkerHandle } from './pod-workers.ts';
 import { decideResize, resizeContainers } from './resize-containers.ts';
 import { type StopInProgress, stopContainers } from './stop-pod.ts';
 import { VolumeRefresher } from './volume-refresher.ts';
 import { Waker } from './waker.ts';
-import { isRolledBack } from './status-writer.ts';
 
 /** The longest time between two syncs of a pod whose volumes have to be refreshed. */
 const RESYNC_MS = 60_000;

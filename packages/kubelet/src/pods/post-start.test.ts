@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
-import type { ContainerRecord } from '../runtime/types.ts';
+import type { ContainerRecord } from '../core/runtime.ts';
 import type { PodDeps } from './deps.ts';
 import { postStart } from './start-container.ts';
 

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
+import type { ContainerRecord, ExecResult } from '../core/runtime.ts';
 import type { ContainerSpec, PodObject } from '../core/types.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
-import type { ContainerRecord, ExecResult } from '../runtime/types.ts';
 import { Prober } from './prober.ts';
 
 /** A fake runtime whose exec probes succeed or fail according to `answers`, which is keyed by command name. */

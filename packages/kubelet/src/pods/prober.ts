@@ -2,6 +2,8 @@ import { Origin } from '@kubelab/client';
 import { logFailure, Tally, type Timer } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import type { ProbeResults } from '../core/plan-pod.ts';
+import type { PodWorkers } from '../core/pod-workers.ts';
+import type { ContainerRecord } from '../core/runtime.ts';
 import {
   type ContainerSpec,
   containerNamed,
@@ -11,9 +13,7 @@ import {
   type PodRuntime,
 } from '../core/types.ts';
 import { hollowProbe } from '../runtime/hollow/hollow-run.ts';
-import type { ContainerRecord } from '../runtime/types.ts';
 import { runProbe } from './handlers.ts';
-import type { PodWorkers } from './pod-workers.ts';
 
 type ProbeKind = 'startup' | 'liveness' | 'readiness';
 const KINDS = ['startup', 'liveness', 'readiness'] as const;

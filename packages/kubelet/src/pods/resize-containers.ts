@@ -11,8 +11,8 @@ import {
   resourceChange,
 } from '../core/resize.ts';
 import { containerResources, limitOf } from '../core/resources.ts';
+import type { ContainerRecord } from '../core/runtime.ts';
 import { type ContainerSpec, newestByName, podContainers, type PodRuntime } from '../core/types.ts';
-import type { ContainerRecord } from '../runtime/types.ts';
 import { killContainer, type Worker } from './carry-out.ts';
 
 /** The retry interval for a deferred resize, which may fit once other pods have terminated. */

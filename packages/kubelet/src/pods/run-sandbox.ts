@@ -1,10 +1,10 @@
 import { podDns, podDomain, podHostname } from '@kubelab/api/pod-dns';
 import { portMappingsOf } from '../core/node-network.ts';
 import { namespaceOptions } from '../core/resources.ts';
+import type { ContainerRecord, NamespaceOptions, PodSandboxConfig } from '../core/runtime.ts';
 import { userNamespaceProblem } from '../core/runtime-features.ts';
 import { sysctlName } from '../core/sysctls.ts';
 import { newestByName, type PodObject, podIdentity, type PodRuntime } from '../core/types.ts';
-import type { ContainerRecord, NamespaceOptions, PodSandboxConfig } from '../runtime/types.ts';
 import { type PodDeps, runtimeFeatures } from './deps.ts';
 
 /**

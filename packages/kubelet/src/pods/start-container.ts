@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, must, TIMER_MS_MAX } from '@kubelab/component-base';
-import { securityModuleOptions, securityModuleProblem, seLinuxOptions } from '../core/security-modules.ts';
 import { boundingSet, fitCapabilities } from '../core/capabilities.ts';
 import type { WaitingReason } from '../core/container-status.ts';
 import {
@@ -16,9 +15,18 @@ import { expandAll } from '../core/expand.ts';
 import { containerHash } from '../core/names.ts';
 import type { StartAction } from '../core/plan-pod.ts';
 import { addressesOf } from '../core/pod-status.ts';
-import { unmappedIdProblem } from '../user-namespace.ts';
 import { containerResources, containerSecurity, nonRootProblem } from '../core/resources.ts';
+import type {
+  ContainerConfig,
+  ContainerRecord,
+  ContainerSecurity,
+  CpusetResources,
+  EngineFeatures,
+  ImageInfo,
+  PodSandbox,
+} from '../core/runtime.ts';
 import { handlerFeatures, recursiveReadOnlyProblem, withRecursion } from '../core/runtime-features.ts';
+import { securityModuleOptions, securityModuleProblem, seLinuxOptions } from '../core/security-modules.ts';
 import {
   type ContainerSpec,
   GRACE_SECONDS_DEFAULT,
@@ -30,17 +38,9 @@ import {
 } from '../core/types.ts';
 import { textOrEmpty } from '../files.ts';
 import { ImageError } from '../images/image-manager.ts';
-import { fieldContext } from '../node/node-facts.ts';
+import { fieldContext } from '../machine/node-facts.ts';
+import { unmappedIdProblem } from '../machine/user-namespace.ts';
 import type { Grant } from '../optional/part.ts';
-import type {
-  ContainerConfig,
-  ContainerRecord,
-  ContainerSecurity,
-  CpusetResources,
-  EngineFeatures,
-  ImageInfo,
-  PodSandbox,
-} from '../runtime/types.ts';
 import { readInVolume } from '../volumes/read-in-volume.ts';
 import type { VolumePaths } from '../volumes/volume-manager.ts';
 import { type PodDeps, podText, runtimeFeatures } from './deps.ts';

@@ -2,6 +2,7 @@ import { getCondition, isStatus, Pod, semanticEqual } from '@kubelab/api';
 import { logFailure, Tally } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import { isOwnCondition, mergeConditions } from '../core/pod-conditions.ts';
+import { versionOf } from '../core/pod-version.ts';
 import { newTerminations } from '../core/terminations.ts';
 import type { PodObject, PodStatus } from '../core/types.ts';
 
@@ -156,21 +157,9 @@ export class StatusWriter {
   }
 }
 
-/**
- * Reports whether the pod's resourceVersion has decreased, which means that etcd was restored from a snapshot. The stored status is then
- * older than the one that the kubelet last wrote.
- */
-export function isRolledBack(before: PodObject, pod: PodObject): boolean {
-  return versionOf(pod) < versionOf(before);
-}
-
 /** Returns the newer of the cached pod and the result of the last write, because the informer may not have seen that write yet. */
 function newer(pod: PodObject, accepted: PodObject | undefined): PodObject {
   return accepted?.metadata.uid === pod.metadata.uid && versionOf(accepted) > versionOf(pod) ? accepted : pod;
-}
-
-function versionOf(pod: PodObject | undefined): number {
-  return Number(pod?.metadata.resourceVersion ?? 0);
 }
 
 /** Reports whether another client has changed one of the kubelet's conditions since the last write. */

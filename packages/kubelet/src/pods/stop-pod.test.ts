@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
+import type { ContainerRecord, Runtime } from '../core/runtime.ts';
 import type { PodObject } from '../core/types.ts';
-import type { ContainerRecord, Runtime } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
 import { stopContainers } from './stop-pod.ts';
 

@@ -1,8 +1,8 @@
 import { traced } from '@kubelab/client';
 import { TIMER_MS_MAX } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
+import type { ContainerRecord } from '../core/runtime.ts';
 import { containerNamed, type PodObject, podContainers, type PodRuntime } from '../core/types.ts';
-import type { ContainerRecord } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
 import { runHook } from './handlers.ts';
 

@@ -1,9 +1,9 @@
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Tally } from '@kubelab/component-base';
+import type { IdRange } from '../core/runtime.ts';
 import { textOrEmpty } from '../files.ts';
-import type { IdRange } from '../runtime/types.ts';
-import { mappedIds } from '../user-namespace.ts';
+import { mappedIds } from '../machine/user-namespace.ts';
 
 const IDS_PER_POD = 65_536;
 /** All IDs above the node's own, except for the last block, which contains the invalid ID 2^32 - 1. */

@@ -1,7 +1,7 @@
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import type { KubeletContext } from '../context.ts';
-import { logLimits } from '../logs/rotate.ts';
-import type { Runtime } from './types.ts';
+import type { Runtime } from '../core/runtime.ts';
+import { logLimits } from './log-limits.ts';
 
 export interface RuntimeChoice extends Pick<KubeletContext, 'flags' | 'nodeName' | 'clock'> {
   readonly podCidr: () => string | undefined;

@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { ARCH, RuntimeError } from '../core/runtime.ts';
 import { pauseElf } from './docker/pause-elf.ts';
-import { ARCH, RuntimeError } from './types.ts';
 
 /** The image of the pause container, which is the first container of every pod. */
 export const PAUSE_IMAGE = 'kubelab/pause:1';

@@ -1,7 +1,7 @@
 /** The paths in /proc and /sys that would let a container see or change too much of the machine. */
 import { existsSync } from 'node:fs';
 import { cpus } from 'node:os';
-import type { ContainerSecurity } from './types.ts';
+import type { ContainerSecurity } from '../core/runtime.ts';
 
 const MASKED = [
   '/proc/asound',

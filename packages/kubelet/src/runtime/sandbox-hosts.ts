@@ -1,6 +1,6 @@
 import { hostNetworkHostsFile, hostsFile } from '../core/hosts-file.ts';
+import type { PodSandboxConfig } from '../core/runtime.ts';
 import { textOrEmpty } from '../files.ts';
-import type { PodSandboxConfig } from './types.ts';
 
 /** Returns the content of a pod's /etc/hosts. */
 export async function sandboxHosts(config: PodSandboxConfig, ips: readonly string[]): Promise<string> {

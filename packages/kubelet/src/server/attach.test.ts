@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { Writable } from 'node:stream';
 import { test } from 'node:test';
 import { realClock } from '@kubelab/component-base';
-import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
 import {
   type ContainerRecord,
   type LogOptions,
   type LogSinks,
   RuntimeError,
   type StreamIo,
-} from '../runtime/types.ts';
+} from '../core/runtime.ts';
+import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
 import { Attacher } from './attach.ts';
 
 interface Line {

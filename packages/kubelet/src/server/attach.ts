@@ -2,9 +2,9 @@ import type { Writable } from 'node:stream';
 import type { Clock } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { missedOutput } from '../core/join-output.ts';
+import type { ContainerRecord, LogSinks, Runtime, StreamIo } from '../core/runtime.ts';
+import { ignoreNotFound } from '../core/runtime.ts';
 import { sinkOf, write } from '../runtime/sinks.ts';
-import type { ContainerRecord, LogSinks, Runtime, StreamIo } from '../runtime/types.ts';
-import { ignoreNotFound } from '../runtime/types.ts';
 import { flushed, HeldOutput } from './held-output.ts';
 
 /** How long a client on a busy machine may need to attach to a container that it has just started. */

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { errorMessage } from '@kubelab/component-base';
+import type { Runtime } from '../core/runtime.ts';
 import type { PodObject } from '../core/types.ts';
-import type { Runtime } from '../runtime/types.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 

@@ -2,9 +2,9 @@ import type { ServerResponse } from 'node:http';
 import { Writable } from 'node:stream';
 import { isPodTerminal, queryBoolean } from '@kubelab/api';
 import { harmless } from '@kubelab/component-base/errors';
-import { containerNamed, containerStatusesOf, type PodObject } from '../core/types.ts';
 import { runsOf } from '../core/pod-status.ts';
-import type { ContainerRecord, LogOptions, Runtime } from '../runtime/types.ts';
+import type { ContainerRecord, LogOptions, Runtime } from '../core/runtime.ts';
+import { containerNamed, containerStatusesOf, type PodObject } from '../core/types.ts';
 import { HttpError } from '../http-error.ts';
 import { flushed } from './held-output.ts';
 

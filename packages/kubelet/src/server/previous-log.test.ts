@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FakeClock } from '@kubelab/component-base/testing';
+import type { ContainerRecord } from '../core/runtime.ts';
 import type { PodObject } from '../core/types.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
-import type { ContainerRecord } from '../runtime/types.ts';
 import { runForLog } from './logs.ts';
 
 const identity = { name: 'web', namespace: 'default', uid: 'u1' };

@@ -9,8 +9,8 @@ import {
   success,
 } from '@kubelab/streams';
 import { errorMessage } from '@kubelab/component-base';
+import type { Runtime } from '../core/runtime.ts';
 import { newestByName, type PodObject } from '../core/types.ts';
-import type { Runtime } from '../runtime/types.ts';
 import type { Attacher } from './attach.ts';
 
 export interface RemoteCommandRequest {

@@ -15,18 +15,18 @@ import {
 import { HEADER_BYTES_MAX, IDLE_CONNECTION, rejectMalformedRequest } from '@kubelab/component-base/http';
 import { acceptPortForward, refuseUpgrade } from '@kubelab/streams';
 import type { KubeletContext } from '../context.ts';
+import type { PodListing } from '../core/runtime.ts';
 import type { PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
-import type { PodListing } from '../runtime/types.ts';
-import type { Authorizer } from './authorizer.ts';
 import { HttpError } from '../http-error.ts';
 import { Attacher } from './attach.ts';
+import type { Authorizer } from './authorizer.ts';
 import { dialPod, dialPodIp } from './dial-pod.ts';
 import { isWholeLog, logQuery, runForLog, sendLog } from './logs.ts';
+import type { MetricsEndpoints } from './metrics/endpoints.ts';
 import { type NodeLogPlaces, serveNodeLogs } from './node-logs.ts';
 import { serveRemoteCommand } from './remote-command.ts';
 import { podSockets } from './sockets.ts';
-import type { MetricsEndpoints } from './metrics/endpoints.ts';
 
 export interface KubeletServerOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
   readonly flags: Pick<KubeletFlags, 'address' | 'port' | 'client-ca-file'>;

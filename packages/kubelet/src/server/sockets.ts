@@ -3,8 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { endianness } from 'node:os';
 import { expecting } from '@kubelab/component-base/errors';
 import { formatIp } from '@kubelab/component-base/ip';
+import { ignoreNotFound, type Runtime } from '../core/runtime.ts';
 import type { PodObject } from '../core/types.ts';
-import { ignoreNotFound, type Runtime } from '../runtime/types.ts';
 
 /** The kernel's state of a socket that accepts any client: LISTEN for TCP, and unconnected for UDP. */
 const OPEN_STATES = { TCP: '0A', UDP: '07' } as const;

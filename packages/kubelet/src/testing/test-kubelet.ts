@@ -11,13 +11,13 @@ import {
   seededRandom,
   silentLogger,
 } from '@kubelab/component-base';
+import type { ImageSource } from '../core/image-source.ts';
+import type { Runtime } from '../core/runtime.ts';
 import { type KubeletFlags, kubeletFlags } from '../flags.ts';
-import type { ImageSource } from '../images/image-sources.ts';
 import { createKubelet, type Kubelet } from '../kubelet.ts';
-import { evictionThresholds, nodeFacts } from '../node/node-facts.ts';
-import { PodCidrFile } from '../node/pod-cidr.ts';
+import { evictionThresholds, nodeFacts } from '../machine/node-facts.ts';
+import { PodCidrFile } from '../machine/pod-cidr.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
-import type { Runtime } from '../runtime/types.ts';
 
 export interface TestKubelet {
   readonly client: FakeKubeClient;
@@ -87,7 +87,7 @@ export async function startTestKubelet(options: TestKubeletOptions = {}): Promis
     pluginDir: options.pluginDir,
   };
   const { imageSources = [] } = options;
-  const kubelet = await createKubelet({
+  const kubelet = createKubelet({
     flags,
     facts,
     client,
@@ -98,6 +98,7 @@ export async function startTestKubelet(options: TestKubeletOptions = {}): Promis
     log,
     random,
   });
+  await kubelet.partsLoaded;
   const running = kubelet.run(stopper.signal).catch((error: unknown) => {
     if (!stopper.signal.aborted) throw error;
   });

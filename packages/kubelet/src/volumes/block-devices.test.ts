@@ -3,7 +3,7 @@ import { access, mkdtemp, open, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { runCommand } from '../network/commands.ts';
+import { runCommand } from '../machine/commands.ts';
 import { BlockDevices, growFile } from './block-devices.ts';
 
 const MIB = 1024 ** 2;

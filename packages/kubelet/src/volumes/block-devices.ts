@@ -4,7 +4,7 @@ import { ifMissing } from '@kubelab/component-base/errors';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { namesIn } from '../files.ts';
-import { runCommand } from '../network/commands.ts';
+import { runCommand } from '../machine/commands.ts';
 import { detachLoop, loopDevice, loopOf } from './loop-devices.ts';
 import { VolumeError } from './volume-error.ts';
 

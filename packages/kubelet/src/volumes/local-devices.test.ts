@@ -3,7 +3,7 @@ import { access, mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/prom
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { runCommand } from '../network/commands.ts';
+import { runCommand } from '../machine/commands.ts';
 import { LocalDevices } from './local-devices.ts';
 
 const hasLoops = await access('/dev/loop-control').then(

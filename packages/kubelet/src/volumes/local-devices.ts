@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
 import { expecting } from '@kubelab/component-base/errors';
 import { Semaphore } from '@kubelab/component-base/semaphore';
-import { runCommand } from '../network/commands.ts';
+import { runCommand } from '../machine/commands.ts';
 import { loopDevice } from './loop-devices.ts';
 import { PodMounts } from './pod-mounts.ts';
 import { VolumeError } from './volume-error.ts';

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
 import { expecting, ifMissing } from '@kubelab/component-base/errors';
-import { runCommand } from '../network/commands.ts';
-import { isInUserNamespace } from '../user-namespace.ts';
+import { runCommand } from '../machine/commands.ts';
+import { isInUserNamespace } from '../machine/user-namespace.ts';
 import { VolumeError } from './volume-error.ts';
 
 const LOOP_MAJOR = 7;

@@ -1,7 +1,7 @@
 import type { NFSVolumeSource } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
-import { runCommand } from '../network/commands.ts';
-import { isInUserNamespace } from '../user-namespace.ts';
+import { runCommand } from '../machine/commands.ts';
+import { isInUserNamespace } from '../machine/user-namespace.ts';
 import { PodMounts } from './pod-mounts.ts';
 import { VolumeError } from './volume-error.ts';
 

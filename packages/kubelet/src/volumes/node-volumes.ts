@@ -3,20 +3,21 @@ import { join } from 'node:path';
 import type { KubeletContext } from '../context.ts';
 import type { PodObject, VolumeSpec } from '../core/types.ts';
 import type { ImageManager } from '../images/image-manager.ts';
-import { fieldContext } from '../node/node-facts.ts';
-import type { OptionalPart } from '../optional/part.ts';
+import { fieldContext } from '../machine/node-facts.ts';
+import type { ObjectStore } from '../objects/object-store.ts';
+import type { TokenManager } from '../objects/token-manager.ts';
 import { BlockDevices } from './block-devices.ts';
+import type { DriverVolumes } from './driver-volumes.ts';
 import { hostPathGuard } from './host-path.ts';
 import { LabVolumes } from './lab-volumes.ts';
-import type { ObjectStore } from './object-store.ts';
-import type { TokenManager } from './token-manager.ts';
 import { VolumeManager } from './volume-manager.ts';
 
 interface VolumeDeps extends KubeletContext {
   readonly objects: ObjectStore;
   readonly tokens: TokenManager;
   readonly images: ImageManager;
-  readonly parts: readonly OptionalPart[];
+  /** The kubelet's optional parts, one of which may provide CSI volumes. */
+  readonly parts: readonly { readonly volumes?: DriverVolumes }[];
 }
 
 /** Creates a volume manager with all the volume sources that this node supports. */

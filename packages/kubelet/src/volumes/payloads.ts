@@ -3,10 +3,10 @@ import { normalize } from 'node:path';
 import type { DownwardAPIVolumeFile, KeyToPath } from '@kubelab/api';
 import { fieldValue, type FieldContext, resourceFieldValue } from '../core/field-ref.ts';
 import { containerNamed, type PodObject, type VolumeSpec } from '../core/types.ts';
+import type { ObjectStore } from '../objects/object-store.ts';
+import type { TokenManager } from '../objects/token-manager.ts';
 import type { ProjectedFile } from './atomic-writer.ts';
-import type { ObjectStore } from './object-store.ts';
 import { ownersOf } from './ownership.ts';
-import type { TokenManager } from './token-manager.ts';
 import { VolumeError } from './volume-error.ts';
 
 export interface PayloadSources {

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { ifMissing } from '@kubelab/component-base/errors';
 import { mountsWithin } from '@kubelab/component-base/remove-tree';
 import { namesIn, textOrEmpty } from '../files.ts';
-import { runCommand } from '../network/commands.ts';
+import { runCommand } from '../machine/commands.ts';
 
 /**
  * Manages the mount points that the kubelet itself creates in pod folders, for one volume plugin.

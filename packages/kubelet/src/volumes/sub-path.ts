@@ -3,7 +3,7 @@ import { constants, existsSync, mkdirSync } from 'node:fs';
 import { mkdir, open, realpath, stat } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { ifMissing } from '@kubelab/component-base/errors';
-import type { Mount } from '../runtime/types.ts';
+import type { Mount } from '../core/runtime.ts';
 import { contains } from './host-path.ts';
 import { VolumeError } from './volume-error.ts';
 

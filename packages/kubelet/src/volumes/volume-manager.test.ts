@@ -7,11 +7,11 @@ import { PersistentVolume, PersistentVolumeClaim, type Pod, Secret } from '@kube
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { FakeClock } from '@kubelab/component-base/testing';
 import type { ContainerSpec } from '../core/types.ts';
-import { fieldContext } from '../node/node-facts.ts';
+import { fieldContext } from '../machine/node-facts.ts';
+import { ObjectStore } from '../objects/object-store.ts';
+import { TokenManager } from '../objects/token-manager.ts';
 import { hostPathGuard } from './host-path.ts';
 import { LabVolumes } from './lab-volumes.ts';
-import { ObjectStore } from './object-store.ts';
-import { TokenManager } from './token-manager.ts';
 import { VolumeManager } from './volume-manager.ts';
 
 type Source = Omit<NonNullable<Pod['spec']['volumes']>[number], 'name'>;

@@ -19,11 +19,11 @@ import { pack } from 'tar-stream';
 import { ConfigMap, errors, PersistentVolume, PersistentVolumeClaim, type Pod, Secret } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { FakeClock } from '@kubelab/component-base/testing';
-import { fieldContext } from '../node/node-facts.ts';
+import { fieldContext } from '../machine/node-facts.ts';
+import { ObjectStore } from '../objects/object-store.ts';
+import { TokenManager } from '../objects/token-manager.ts';
 import { type Payload, writeAtomically } from './atomic-writer.ts';
 import { contains, hostPathGuard, setUpHostPath } from './host-path.ts';
-import { ObjectStore } from './object-store.ts';
-import { TokenManager } from './token-manager.ts';
 import { VolumeManager } from './volume-manager.ts';
 
 let folder: string;

@@ -3,7 +3,7 @@ import { UsageError } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { type CpuSet, formatCpuSet } from '../../core/cpu-set.ts';
 import { choiceOf, type KubeletFlags } from '../../flags.ts';
-import type { NodeFacts } from '../../node/node-facts.ts';
+import type { NodeFacts } from '../../machine/node-facts.ts';
 import type { CpuTopology } from '../topology-manager/core/cpu-topology.ts';
 import type { CpuPolicyOptions } from './core/cpu-assignments.ts';
 import { takeCpus } from './core/take-cpus.ts';

@@ -15,9 +15,9 @@ import type { KubeletContext } from '../../context.ts';
 import { secretTexts } from '../../core/env.ts';
 import type { PodObject } from '../../core/types.ts';
 import { namesIn } from '../../files.ts';
+import type { TokenManager } from '../../objects/token-manager.ts';
 import { missingDriver } from '../../volumes/driver-volumes.ts';
 import { takeOwnership } from '../../volumes/ownership.ts';
-import type { TokenManager } from '../../volumes/token-manager.ts';
 import { VolumeError } from '../../volumes/volume-error.ts';
 import type { UsageFigures } from '../../volumes/volume-usage.ts';
 import {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { readConfigFile } from '@kubelab/client';
+import type { Mount } from '../../core/runtime.ts';
 import { namesIn } from '../../files.ts';
-import type { Mount } from '../../runtime/types.ts';
 import type { Grant } from '../part.ts';
 import type { DeviceGrant } from './messages.ts';
 

@@ -3,7 +3,7 @@ import { Semaphore } from '@kubelab/component-base/semaphore';
 import type { KubeletContext } from '../../context.ts';
 import type { ContainerSpec, PodObject } from '../../core/types.ts';
 import { readState, replaceFile } from '../../files.ts';
-import { retryForbidden } from '../../volumes/retry-forbidden.ts';
+import { retryForbidden } from '../../objects/retry-forbidden.ts';
 import type { ClaimName, DraDriver, PreparedDevice } from './dra-driver.ts';
 import { cdiGrant, type DeviceGrant } from './messages.ts';
 

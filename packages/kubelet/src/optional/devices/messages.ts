@@ -1,5 +1,5 @@
 import { loadProto } from '@kubelab/rpc';
-import type { DeviceMapping } from '../../runtime/types.ts';
+import type { DeviceMapping } from '../../core/runtime.ts';
 
 /** The device plugin API version that plugins send when they register. */
 export const API_VERSION = 'v1beta1';

@@ -1,7 +1,7 @@
 /** Routes for listing, tagging and removing images, and for transferring them to and from archives and registries. */
 import type { ServerResponse } from 'node:http';
 import { errorMessage } from '@kubelab/component-base';
-import type { RegistryCredentials } from '../../runtime/types.ts';
+import type { RegistryCredentials } from '../../core/runtime.ts';
 import { HttpError } from '../../http-error.ts';
 import { isTrue } from './container-routes.ts';
 import { hasLabels, parseFilters } from './filters.ts';

@@ -1,4 +1,7 @@
 import type { Clock } from '@kubelab/component-base';
+import type { Runtime } from '../../core/runtime.ts';
+import { ignoreNotFound } from '../../core/runtime.ts';
+import { HttpError } from '../../http-error.ts';
 import { CriClient } from '../../runtime/cri/client.ts';
 import { criRuntime } from '../../runtime/cri/cri-runtime.ts';
 import { Ctr } from '../../runtime/cri/ctr.ts';
@@ -9,9 +12,6 @@ import type {
   PodSandboxStatus,
 } from '../../runtime/cri/messages.ts';
 import { Tasks } from '../../runtime/cri/tasks.ts';
-import type { Runtime } from '../../runtime/types.ts';
-import { HttpError } from '../../http-error.ts';
-import { ignoreNotFound } from '../../runtime/types.ts';
 import { type Container, containerOf, type ContainerInfo, sandboxOf, type SandboxInfo } from './container.ts';
 import { type ImageConfig, type NodeImage, nodeImage } from './image.ts';
 import { fullName } from './names.ts';

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { errorMessage, readAtMost } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { http } from '@kubelab/component-base/http';
-import { RuntimeError } from '../../runtime/types.ts';
+import { RuntimeError } from '../../core/runtime.ts';
 import { HttpError } from '../../http-error.ts';
 import type { NodeEngine } from './node-engine.ts';
 

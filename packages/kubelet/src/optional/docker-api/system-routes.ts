@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { arch, cpus, hostname, release, totalmem } from 'node:os';
 import { LABEL } from '../../core/names.ts';
+import { ARCH, ignoreNotFound } from '../../core/runtime.ts';
 import { textOrEmpty } from '../../files.ts';
-import { ARCH, ignoreNotFound } from '../../runtime/types.ts';
 import { listedContainer } from './container-views.ts';
 import { listedImage } from './image.ts';
 import type { Exchange, Route } from './server.ts';

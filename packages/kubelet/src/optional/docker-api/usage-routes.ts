@@ -4,12 +4,12 @@ import { readFile } from 'node:fs/promises';
 import { cpus, totalmem } from 'node:os';
 import { promisify } from 'node:util';
 import { harmless } from '@kubelab/component-base/errors';
-import { cgroupStats } from '../../runtime/docker/cgroup-stats.ts';
-import { watchEvents } from '../../runtime/cri/events.ts';
-import type { ContainerStats, RuntimeEvent } from '../../runtime/types.ts';
+import type { ContainerStats, RuntimeEvent } from '../../core/runtime.ts';
 import { HttpError } from '../../http-error.ts';
-import { isTrue } from './container-routes.ts';
+import { watchEvents } from '../../runtime/cri/events.ts';
+import { cgroupStats } from '../../runtime/docker/cgroup-stats.ts';
 import type { Container } from './container.ts';
+import { isTrue } from './container-routes.ts';
 import { anyOf, hasLabels, parseFilters } from './filters.ts';
 import type { Exchange, Route } from './server.ts';
 

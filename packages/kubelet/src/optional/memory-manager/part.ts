@@ -5,7 +5,7 @@ import { formatCpuSet } from '../../core/cpu-set.ts';
 import { parseReserved } from '../../core/node-status.ts';
 import type { PodContainer, PodObject } from '../../core/types.ts';
 import { choiceOf } from '../../flags.ts';
-import type { NodeFacts } from '../../node/node-facts.ts';
+import type { NodeFacts } from '../../machine/node-facts.ts';
 import type { OptionalPart, PartContext } from '../part.ts';
 import type { CpuTopology } from '../topology-manager/core/cpu-topology.ts';
 import { topologyManagerIn } from '../topology-manager/part.ts';

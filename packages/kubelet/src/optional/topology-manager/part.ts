@@ -4,9 +4,9 @@
  */
 import { must } from '@kubelab/component-base';
 import type { Refusal } from '../../core/admission.ts';
+import type { PodWorkers } from '../../core/pod-workers.ts';
 import { podContainers, type PodContainer, type PodObject } from '../../core/types.ts';
 import { choiceOf, type KubeletFlags } from '../../flags.ts';
-import type { PodWorkers } from '../../pods/pod-workers.ts';
 import { allocationRefusal, type OptionalPart, type PartContext } from '../part.ts';
 import { maskOf, type NodeMask, type TopologyHint } from './core/hints.ts';
 import { mergeHints, TOPOLOGY_POLICIES, type TopologyPolicy } from './core/merge-hints.ts';

@@ -1,7 +1,7 @@
 import { errorMessage, must } from '@kubelab/component-base';
 import { goStatusText, loadProto, RpcError, StatusCode } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
-import { ignoreNotFound, RuntimeError } from '../types.ts';
+import { ignoreNotFound, RuntimeError } from '../../core/runtime.ts';
 import type { ContainerStatus, PodSandboxStatus } from './messages.ts';
 
 /** Calls the two services of a CRI runtime. Errors are `RuntimeError`s. */

@@ -1,7 +1,6 @@
 /** Converts the kubelet's configs to CRI's messages. Upstream: `kuberuntime_container_linux.go`. */
 import { kernelHostname } from '../../core/hosts-file.ts';
 import { LABEL, labelsOf, podLogFolder, SANDBOX_CONTAINER } from '../../core/names.ts';
-import { protectedPaths } from '../protected-paths.ts';
 import {
   type AppliedResources,
   type ContainerConfig,
@@ -10,7 +9,8 @@ import {
   type IdRange,
   type NamespaceOptions,
   type PodSandboxConfig,
-} from '../types.ts';
+} from '../../core/runtime.ts';
+import { protectedPaths } from '../protected-paths.ts';
 import { GROUPS_POLICY, NAMESPACE_MODE, PROFILE_TYPE, PROPAGATION, PROTOCOL } from './messages.ts';
 
 export interface SandboxPlaces {

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
-import { isCriEndpoint } from '../create-runtime.ts';
-import type { ContainerConfig, NamespaceOptions, PodSandboxConfig } from '../types.ts';
 import { hostsFile, kernelHostname } from '../../core/hosts-file.ts';
+import type { ContainerConfig, NamespaceOptions, PodSandboxConfig } from '../../core/runtime.ts';
+import { isCriEndpoint } from '../create-runtime.ts';
+import { JSON_LOGS } from '../docker/json-logs.ts';
 import { containerMessage, sandboxMessage } from './configs.ts';
 import { parseLogLine, type ReadLogOptions, readLog } from './log-file.ts';
-import { JSON_LOGS } from '../docker/json-logs.ts';
 import { containerRecord } from './records.ts';
 
 const namespaces: NamespaceOptions = { hostNetwork: false, hostPid: false, hostIpc: false, sharePid: false };

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { harmless } from '@kubelab/component-base/errors';
-import { ARCH, type RegistryCredentials, RuntimeError } from '../types.ts';
+import { ARCH, type RegistryCredentials, RuntimeError } from '../../core/runtime.ts';
 
 /** containerd's namespace for Kubernetes. */
 const NAMESPACE = 'k8s.io';

@@ -1,7 +1,7 @@
 /** Operations that use containerd's own interfaces where those are faster or more complete than CRI. Other runtimes use only CRI. */
 import { type Clock, errorMessage } from '@kubelab/component-base';
+import { type Runtime, RuntimeError } from '../../core/runtime.ts';
 import { PodPorts } from '../docker/port-forward.ts';
-import { type Runtime, RuntimeError } from '../types.ts';
 import type { CriClient } from './client.ts';
 import { Ctr } from './ctr.ts';
 import { compareStates, type EventSource, watchEvents } from './events.ts';

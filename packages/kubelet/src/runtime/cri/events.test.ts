@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import { loadProto } from '@kubelab/rpc';
 import type { Channel } from '@kubelab/rpc/client';
-import type { RuntimeEvent } from '../types.ts';
+import type { RuntimeEvent } from '../../core/runtime.ts';
 import { watchEvents } from './events.ts';
 
 test('an exit is reported only once the runtime shows the container as stopped, and never for an exec process', async () => {

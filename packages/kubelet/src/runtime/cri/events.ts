@@ -2,7 +2,7 @@ import { harmless } from '@kubelab/component-base/errors';
 import { loadProto, RpcError, StatusCode } from '@kubelab/rpc';
 import type { Channel } from '@kubelab/rpc/client';
 import type { Clock } from '@kubelab/component-base';
-import type { RuntimeEvent, StateEntry } from '../types.ts';
+import type { RuntimeEvent, StateEntry } from '../../core/runtime.ts';
 
 interface Envelope {
   readonly topic: string;

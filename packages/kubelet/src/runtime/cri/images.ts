@@ -1,9 +1,9 @@
 import type { Clock } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
+import { type Runtime, RuntimeError } from '../../core/runtime.ts';
 import { onceWithRetry } from '../../loops.ts';
 import { digestName } from '../by-digest.ts';
 import { PAUSE_IMAGE, pauseArchive } from '../pause-archive.ts';
-import { type Runtime, RuntimeError } from '../types.ts';
 import type { CriClient } from './client.ts';
 import type { Ctr } from './ctr.ts';
 import { ALIAS_PREFIX, aliasOf } from './image-alias.ts';

@@ -8,7 +8,7 @@ import {
   type RuntimeEvent,
   RuntimeError,
   type StateEntry,
-} from '../types.ts';
+} from '../../core/runtime.ts';
 import type { CriClient } from './client.ts';
 import { CONTAINER_STATE, type ListedContainer, SANDBOX_READY } from './messages.ts';
 import { containerRecord, sandboxRecord } from './records.ts';

@@ -4,9 +4,9 @@ import { type FileHandle, open, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { harmless, ifMissing } from '@kubelab/component-base/errors';
+import type { LogOptions, LogSinks } from '../../core/runtime.ts';
 import { namesIn } from '../../files.ts';
 import { write } from '../sinks.ts';
-import type { LogOptions, LogSinks } from '../types.ts';
 
 export interface LogEntry {
   readonly time: string;

@@ -1,6 +1,12 @@
 /** Converts CRI's responses to the kubelet's types. */
 import { LABEL, podOf } from '../../core/names.ts';
-import type { AppliedResources, ContainerRecord, EngineFeatures, ImageInfo, PodSandbox } from '../types.ts';
+import type {
+  AppliedResources,
+  ContainerRecord,
+  EngineFeatures,
+  ImageInfo,
+  PodSandbox,
+} from '../../core/runtime.ts';
 import { RESOURCES_ANNOTATION, TERMINAL_ANNOTATION } from './configs.ts';
 import { withoutAlias } from './image-alias.ts';
 import {

@@ -10,7 +10,7 @@ import {
   type RemoteCommandStatus,
   SpdyConnection,
 } from '@kubelab/streams';
-import { RuntimeError, type StreamIo } from '../types.ts';
+import { RuntimeError, type StreamIo } from '../../core/runtime.ts';
 
 /** Returns the stream fields of an Exec or Attach request. The runtime waits until `pipeSession` has opened exactly these streams. */
 export function streamsOf({ stdin, stdout, stderr }: StreamIo, tty: boolean) {

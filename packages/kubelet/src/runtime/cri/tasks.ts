@@ -15,7 +15,7 @@ import { harmless, hasCode } from '@kubelab/component-base/errors';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { loadProto } from '@kubelab/rpc';
 import type { Channel } from '@kubelab/rpc/client';
-import type { StreamIo } from '../types.ts';
+import type { StreamIo } from '../../core/runtime.ts';
 import { withReason } from './client.ts';
 
 const run = promisify(execFile);

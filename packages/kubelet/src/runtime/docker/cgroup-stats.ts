@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { attempt } from '@kubelab/component-base';
 import { expecting } from '@kubelab/component-base/errors';
-import type { ContainerStats, InterfaceStats } from '../types.ts';
+import type { ContainerStats, InterfaceStats } from '../../core/runtime.ts';
 import { cgroupFolders, UNIFIED } from './cgroup-folders.ts';
 
 type Counted = Omit<ContainerStats, 'network'>;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { logLimits } from '../../logs/rotate.ts';
-import type { ContainerConfig, SeccompProfile } from '../types.ts';
+import type { ContainerConfig, SeccompProfile } from '../../core/runtime.ts';
+import { logLimits } from '../log-limits.ts';
 import { containerOptions } from './create-options.ts';
 
 const config = (seccomp: SeccompProfile): ContainerConfig => ({

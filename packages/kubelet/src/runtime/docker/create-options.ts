@@ -2,9 +2,14 @@
 import { kernelHostname } from '../../core/hosts-file.ts';
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
 import { containerName, LABEL, labelsOf, SANDBOX_CONTAINER } from '../../core/names.ts';
-import type { LogLimits } from '../../logs/rotate.ts';
+import {
+  type ContainerConfig,
+  CPU_PERIOD_US,
+  type Mount,
+  type PodSandboxConfig,
+} from '../../core/runtime.ts';
+import type { LogLimits } from '../log-limits.ts';
 import { protectedPaths } from '../protected-paths.ts';
-import { type ContainerConfig, CPU_PERIOD_US, type Mount, type PodSandboxConfig } from '../types.ts';
 
 /**
  * The pause container needs only the minimum CPU shares, because it sleeps nearly all the time. It also uses hardly any memory, so the OOM

@@ -3,8 +3,8 @@ import { PassThrough } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
 import { realClock } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
+import type { ContainerConfig, PodSandboxConfig, Runtime, RuntimeEvent } from '../../core/runtime.ts';
 import { engineSkipReason, importBusybox, type OwnEngine, startOwnEngine } from '../../testing/own-engine.ts';
-import type { ContainerConfig, PodSandboxConfig, Runtime, RuntimeEvent } from '../types.ts';
 import { dockerRuntime } from './docker-runtime.ts';
 
 const skip = engineSkipReason();

@@ -3,10 +3,8 @@ import { dirname } from 'node:path';
 import { type Clock, errorMessage, must } from '@kubelab/component-base';
 import { expecting } from '@kubelab/component-base/errors';
 import type { IpFamily } from '@kubelab/component-base/ip';
-import { addressesOf as addressesOfSandbox } from '../../core/pod-status.ts';
-import { sandboxHosts } from '../sandbox-hosts.ts';
 import { LABEL, podOf } from '../../core/names.ts';
-import { onceWithRetry } from '../../loops.ts';
+import { addressesOf as addressesOfSandbox } from '../../core/pod-status.ts';
 import {
   type ContainerConfig,
   type ContainerRecord,
@@ -21,12 +19,17 @@ import {
   RuntimeError,
   type RuntimeEvent,
   type StateEntry,
-} from '../types.ts';
-import { diskUsage } from '../../volumes/disk-usage.ts';
+} from '../../core/runtime.ts';
+import { onceWithRetry } from '../../loops.ts';
+import { diskUsage } from '../../machine/disk-usage.ts';
+import { lowestOomScore } from '../../machine/user-namespace.ts';
+import type { LogLimits } from '../log-limits.ts';
+import { sandboxHosts } from '../sandbox-hosts.ts';
 import { cgroupStats } from './cgroup-stats.ts';
 import { containerOptions, sandboxOptions } from './create-options.ts';
 import { call, callUnlessDone, connectEngine, type Engine, httpCodeOf } from './engine.ts';
 import { watchEvents } from './events.ts';
+import { execSync } from './exec-sync.ts';
 import {
   ensurePauseImage,
   exportImage,
@@ -36,12 +39,9 @@ import {
   pullImage,
   removeImage,
 } from './images.ts';
-import type { LogLimits } from '../../logs/rotate.ts';
-import { lowestOomScore } from '../../user-namespace.ts';
-import { privilegedReplacement, unknownCapabilities, withPrivileges } from './privileged.ts';
 import { PodPorts, type SandboxPlace } from './port-forward.ts';
+import { privilegedReplacement, unknownCapabilities, withPrivileges } from './privileged.ts';
 import { addressesOf, containerRecord, isSandbox, sandboxRecord } from './records.ts';
-import { execSync } from './exec-sync.ts';
 import { attach, exec, logs } from './streams.ts';
 
 export interface DockerRuntimeOptions {

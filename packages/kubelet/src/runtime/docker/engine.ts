@@ -1,6 +1,6 @@
 import type Dockerode from 'dockerode';
 import { errorMessage } from '@kubelab/component-base';
-import { RuntimeError } from '../types.ts';
+import { RuntimeError } from '../../core/runtime.ts';
 
 export type Engine = Dockerode;
 

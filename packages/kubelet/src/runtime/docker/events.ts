@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { LABEL } from '../../core/names.ts';
-import type { RuntimeEvent } from '../types.ts';
+import type { RuntimeEvent } from '../../core/runtime.ts';
 import { call, type Engine } from './engine.ts';
 import { linesOf } from './progress.ts';
 

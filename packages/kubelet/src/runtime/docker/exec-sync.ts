@@ -1,8 +1,8 @@
 import { pipeline } from 'node:stream/promises';
 import { TIMER_MS_MAX } from '@kubelab/component-base';
-import { sinkOf } from '../sinks.ts';
-import { type ExecResult, RuntimeError } from '../types.ts';
+import { type ExecResult, RuntimeError } from '../../core/runtime.ts';
 import { killProcessTree } from '../processes.ts';
+import { sinkOf } from '../sinks.ts';
 import { demuxer } from './demux.ts';
 import { call, type Engine } from './engine.ts';
 

@@ -1,10 +1,10 @@
 /** Finds, pulls, loads and removes the engine's images. */
 import type { Readable } from 'node:stream';
 import { harmless } from '@kubelab/component-base/errors';
-import { ignoreNotFound, type ImageInfo, type RegistryCredentials } from '../types.ts';
-import { call, callUnlessDone, type Engine } from './engine.ts';
+import { ignoreNotFound, type ImageInfo, type RegistryCredentials } from '../../core/runtime.ts';
 import { digestName } from '../by-digest.ts';
 import { PAUSE_IMAGE, pauseArchive } from '../pause-archive.ts';
+import { call, callUnlessDone, type Engine } from './engine.ts';
 import { loadedImages, readProgress } from './progress.ts';
 import { imageInfo } from './records.ts';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { type Clock, errorMessage, type Timer } from '@kubelab/component-base';
-import { RuntimeError } from '../types.ts';
+import { RuntimeError } from '../../core/runtime.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 /** How long an idle `Connector` process keeps running. It does not exit at once, because another connection often follows. */

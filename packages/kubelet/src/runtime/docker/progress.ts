@@ -1,4 +1,4 @@
-import { RuntimeError } from '../types.ts';
+import { RuntimeError } from '../../core/runtime.ts';
 
 interface ProgressLine {
   readonly stream?: string;

@@ -8,7 +8,7 @@ import {
   CPU_PERIOD_US,
   type ImageInfo,
   type PodSandbox,
-} from '../types.ts';
+} from '../../core/runtime.ts';
 
 /** The exit code for a container that the engine could not start, as in Docker. */
 const EXIT_CANNOT_START = 128;

@@ -1,7 +1,7 @@
 /** Determines from a pod's annotations how its simulated containers start, fail and exit. */
 import type { Clock } from '@kubelab/component-base';
+import type { ContainerConfig } from '../../core/runtime.ts';
 import type { Outcome, PodObject } from '../../core/types.ts';
-import type { ContainerConfig } from '../types.ts';
 
 export interface HollowRun {
   readonly afterMs: number;

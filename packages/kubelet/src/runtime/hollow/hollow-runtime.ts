@@ -15,7 +15,7 @@ import {
   type Runtime,
   RuntimeError,
   type RuntimeEvent,
-} from '../types.ts';
+} from '../../core/runtime.ts';
 import { type HollowRun, hollowRun } from './hollow-run.ts';
 
 export interface HollowRuntimeOptions {

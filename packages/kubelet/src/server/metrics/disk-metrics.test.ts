@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { metricsText } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
-import type { Runtime } from '../../runtime/types.ts';
+import type { Runtime } from '../../core/runtime.ts';
 import { DiskMetrics } from './disk-metrics.ts';
 import { declaredSample } from './figures.ts';
 

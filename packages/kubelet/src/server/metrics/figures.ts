@@ -1,6 +1,6 @@
 import { parseQuantity } from '@kubelab/api';
+import type { ContainerStats } from '../../core/runtime.ts';
 import { type ContainerSpec, podContainers, type PodObject } from '../../core/types.ts';
-import type { ContainerStats } from '../../runtime/types.ts';
 import type { Sample, StatsSampler } from './sampler.ts';
 
 export interface ContainerFigures {

@@ -1,6 +1,6 @@
 import type { MetricFamily, MetricSample } from '@kubelab/component-base';
 import { parseQuantity } from '@kubelab/api';
-import { CPU_PERIOD_US } from '../../runtime/types.ts';
+import { CPU_PERIOD_US } from '../../core/runtime.ts';
 import { type ContainerFigures, type PodFigures, sumOf } from './figures.ts';
 import type { Sample } from './sampler.ts';
 

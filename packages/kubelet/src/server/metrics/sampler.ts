@@ -1,7 +1,7 @@
 import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../../context.ts';
+import type { ContainerStats } from '../../core/runtime.ts';
 import { repeat } from '../../loops.ts';
-import type { ContainerStats } from '../../runtime/types.ts';
 
 /** The counters of a container or the node, and its current CPU usage. */
 export interface Sample extends ContainerStats {

@@ -1,6 +1,6 @@
 /** Cleans up the pod `old`, as a restarted kubelet does. It also runs as a program, so that tests can kill it. */
 import { realClock } from '@kubelab/component-base';
-import { runCommand } from '../../network/commands.ts';
+import { runCommand } from '../../machine/commands.ts';
 import { CsiVolumes } from '../../optional/csi/csi-volumes.ts';
 import { BlockDevices } from '../block-devices.ts';
 import { LabVolumes } from '../lab-volumes.ts';

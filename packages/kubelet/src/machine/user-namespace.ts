@@ -1,6 +1,6 @@
 /** Restrictions on a node that runs in a user namespace, as it does with rootless Docker. */
-import type { PodObject } from './core/types.ts';
-import { textOrEmpty } from './files.ts';
+import type { PodObject } from '../core/types.ts';
+import { textOrEmpty } from '../files.ts';
 
 const CAP_SYS_RESOURCE = 24n;
 /** The number of IDs in the host's user namespace. */

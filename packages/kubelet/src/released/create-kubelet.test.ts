@@ -2,17 +2,18 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import { Node, Pod } from '@kubelab/api';
 import { createInformerFactory } from '@kubelab/client';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { realClock as clock, seededRandom, silentLogger as log } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import { createKubelet } from './index.ts';
-import { PodCidrFile } from './node/pod-cidr.ts';
-import { systemInfo } from './node/system-info.ts';
-import { HollowRuntime } from './runtime/hollow/hollow-runtime.ts';
-import { NODE_NAME, testPod } from './testing/test-kubelet.ts';
+import { createKubelet } from '../index.ts';
+import { nodeFacts } from '../machine/node-facts.ts';
+import { PodCidrFile } from '../machine/pod-cidr.ts';
+import { readMachine, systemInfo } from '../machine/system-info.ts';
+import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
+import { NODE_NAME, testFlags, testPod } from '../testing/test-kubelet.ts';
 
 test('createKubelet still works with the options and the Runtime interface of earlier releases', async (t) => {
   const client = new FakeKubeClient({ clock, gracefulPods: true });
@@ -88,4 +89,33 @@ test('createKubelet still works with the options and the Runtime interface of ea
   assert.equal(kubelet.pods.pods().length, 1);
   assert.ok(reasons.includes('Started'));
   assert.equal((await kubelet).pods, kubelet.pods);
+});
+
+async function optionsWithFlags(t: TestContext, changed: Parameters<typeof testFlags>[0] = {}) {
+  const rootDir = await mkdtemp(join(tmpdir(), 'kubelet-test-'));
+  t.after(() => rm(rootDir, { recursive: true, force: true }));
+  const flags = testFlags({ 'root-dir': rootDir, 'hostname-override': NODE_NAME, ...changed });
+  const podCidr = new PodCidrFile(undefined);
+  const runtime = new HollowRuntime({ clock, podCidr: () => podCidr.cidr });
+  const facts = nodeFacts(flags, await readMachine(flags), runtime);
+  const client = new FakeKubeClient({ clock });
+  return { flags, facts, client, runtime, imageSources: [], podCidr, clock, log, random: seededRandom(1) };
+}
+
+test('createKubelet accepts flags and facts, and resolves to a kubelet that registers its node', async (t) => {
+  const options = await optionsWithFlags(t);
+  const kubelet = await createKubelet(options);
+  const stop = new AbortController();
+  await kubelet
+    .run(stop.signal, () => stop.abort())
+    .catch((error: unknown) => assert.ok(stop.signal.aborted, String(error)));
+  assert.equal(options.client.objects(Node)[0]?.metadata.name, NODE_NAME);
+});
+
+test("an optional part's invalid flag is reported both by run and by awaiting the kubelet", async (t) => {
+  const kubelet = createKubelet(await optionsWithFlags(t, { 'cpu-manager-policy': 'fast' }));
+  await assert.rejects(kubelet.run(t.signal), /--cpu-manager-policy/);
+  // A caller that never awaits the kubelet must not get an unhandled rejection.
+  await clock.sleep(1);
+  await assert.rejects(kubelet, /--cpu-manager-policy/);
 });

@@ -1,13 +1,13 @@
 /** Supports the options that `createKubelet` took in earlier releases, by converting them to the current `flags` and `facts` options. */
-import type { Taint } from '@kubelab/api';
+import { resourceAmounts, type Taint } from '@kubelab/api';
 import type { EventRecorder, InformerFactory } from '@kubelab/client';
 import { parseFlags, realRandom } from '@kubelab/component-base';
-import type { KubeletOptions } from './context.ts';
-import type { Threshold } from './core/eviction-thresholds.ts';
-import { type KubeletFlags, kubeletFlags } from './flags.ts';
-import { nodeFacts, withResources } from './node/node-facts.ts';
-import type { Machine } from './node/system-info.ts';
-import { fromReleasedRuntime, type ReleasedRuntime } from './released-runtime.ts';
+import type { KubeletOptions } from '../context.ts';
+import type { Threshold } from '../core/eviction-thresholds.ts';
+import { type KubeletFlags, kubeletFlags } from '../flags.ts';
+import { type NodeFacts, nodeFacts, sizeOf } from '../machine/node-facts.ts';
+import type { Machine } from '../machine/system-info.ts';
+import { fromReleasedRuntime, type ReleasedRuntime } from './runtime.ts';
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -79,6 +79,12 @@ export function fromReleased(options: ReleasedOptions): KubeletOptions {
     pluginDir: options.pluginDir,
   };
   return { ...options, flags, facts, random: realRandom, runtime: fromReleasedRuntime(options.runtime) };
+}
+
+/** Recomputes the amounts that depend on the flags for reserved resources. */
+function withResources(facts: NodeFacts, allocatable: Texts, unreserved: Texts): NodeFacts {
+  const quantities = { ...facts.quantities, allocatable };
+  return { ...facts, quantities, allocatable: resourceAmounts(allocatable), unreserved: sizeOf(unreserved) };
 }
 
 function flagsOf(options: ReleasedOptions): KubeletFlags {

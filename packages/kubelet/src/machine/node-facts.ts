@@ -12,10 +12,10 @@ import {
 import type { FieldContext } from '../core/field-ref.ts';
 import { allocatableOf, parseCapacity, parseReserved } from '../core/node-status.ts';
 import type { NodeSize } from '../core/resources.ts';
+import type { Runtime } from '../core/runtime.ts';
 import { parseAllowedSysctls } from '../core/sysctls.ts';
 import type { PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
-import type { Runtime } from '../runtime/types.ts';
 import type { Machine } from './system-info.ts';
 
 type Quantities = Readonly<Record<string, string>>;
@@ -97,12 +97,6 @@ export function nodeFacts(
   };
 }
 
-/** Recomputes the amounts that depend on the flags for reserved resources. */
-export function withResources(facts: NodeFacts, allocatable: Quantities, unreserved: Quantities): NodeFacts {
-  const quantities = { ...facts.quantities, allocatable };
-  return { ...facts, quantities, allocatable: resourceAmounts(allocatable), unreserved: sizeOf(unreserved) };
-}
-
 export function evictionThresholds(flags: KubeletFlags): Threshold[] {
   const graces = flags['eviction-soft-grace-period'].map((text) => {
     const [signal = '', duration = ''] = text.split('=');
@@ -126,7 +120,7 @@ function reservedAmounts(flags: KubeletFlags, cpus: CpuSet | undefined): Record<
   return [...reserved.map((amounts) => ({ ...amounts, cpu: 0 })), { cpu: cpus.size * 1000 }];
 }
 
-function sizeOf(quantities: Quantities): NodeSize {
+export function sizeOf(quantities: Quantities): NodeSize {
   const { cpu = 0, memory = 0 } = resourceAmounts(quantities);
   return { cpuMillis: cpu, memoryBytes: memory };
 }

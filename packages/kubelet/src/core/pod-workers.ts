@@ -1,7 +1,7 @@
-import type { Refusal } from '../core/admission.ts';
-import type { PendingResize } from '../core/resize.ts';
-import type { PodObject, PodRuntime } from '../core/types.ts';
-import type { ContainerRecord, RuntimeEvent } from '../runtime/types.ts';
+import type { Refusal } from './admission.ts';
+import type { PendingResize } from './resize.ts';
+import type { ContainerRecord, RuntimeEvent } from './runtime.ts';
+import type { PodObject, PodRuntime } from './types.ts';
 
 /** The interface of a pod worker that the other parts of the kubelet use. */
 export interface WorkerHandle {

@@ -4,10 +4,10 @@ import { dirname } from 'node:path';
 import { harmless, hasCode } from '@kubelab/component-base/errors';
 import { type NodeDns, parseResolvConf } from '@kubelab/api/pod-dns';
 import type { SystemInfo } from '../core/node-status.ts';
+import { ARCH } from '../core/runtime.ts';
 import { textOrEmpty } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
-import { ARCH } from '../runtime/types.ts';
-import { lowestOomScore } from '../user-namespace.ts';
+import { lowestOomScore } from './user-namespace.ts';
 
 /** Information about the machine that the kubelet collects at startup. */
 export interface Machine {

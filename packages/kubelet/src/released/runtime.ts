@@ -1,6 +1,6 @@
 /** Adapts a runtime that was written for an earlier release's `Runtime` interface. */
-import { registryOf } from './core/image-names.ts';
-import { type Runtime, RuntimeError } from './runtime/types.ts';
+import { registryOf } from '../core/image-names.ts';
+import { type Runtime, RuntimeError } from '../core/runtime.ts';
 
 const unsupported = (what: string) => () =>
   Promise.reject(new RuntimeError('refused', `the container runtime does not support ${what}`));
