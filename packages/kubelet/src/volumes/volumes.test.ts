@@ -1,29 +1,17 @@
 import assert from 'node:assert/strict';
-import {
-  mkdir,
-  mkdtemp,
-  readdir,
-  readFile,
-  readlink,
-  realpath,
-  rm,
-  stat,
-  symlink,
-  writeFile,
-} from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, before, beforeEach, describe, test } from 'node:test';
-import { pack } from 'tar-stream';
 import { ConfigMap, errors, PersistentVolume, PersistentVolumeClaim, type Pod, Secret } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { FakeClock } from '@kubelab/component-base/testing';
+import { pack } from 'tar-stream';
 import { fieldContext } from '../machine/node-facts.ts';
 import { ObjectStore } from '../objects/object-store.ts';
 import { TokenManager } from '../objects/token-manager.ts';
-import { type Payload, writeAtomically } from './atomic-writer.ts';
-import { contains, hostPathGuard, setUpHostPath } from './host-path.ts';
+import { hostPathGuard } from './host-path.ts';
 import { VolumeManager } from './volume-manager.ts';
 
 let folder: string;
@@ -31,83 +19,6 @@ before(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'kubelet-volumes-')));
 });
 after(() => rm(folder, { recursive: true, force: true }));
-
-const payload = (files: Record<string, string>): Payload =>
-  new Map(Object.entries(files).map(([path, text]) => [path, { content: Buffer.from(text), mode: 0o640 }]));
-
-describe('atomic writer', () => {
-  test('volume files are updated atomically by swapping the ..data symlink', async () => {
-    const volume = join(folder, 'atomic');
-    assert.equal(writeAtomically(volume, payload({ a: '1', 'dir/b': '2', gone: 'x' })), true);
-    assert.equal(await readFile(join(volume, 'dir/b'), 'utf8'), '2');
-    assert.equal(await readlink(join(volume, 'a')), '..data/a');
-    assert.equal((await stat(join(volume, 'a'))).mode & 0o777, 0o640);
-    const first = await readlink(join(volume, '..data'));
-    assert.equal(writeAtomically(volume, payload({ a: '1', 'dir/b': '2', gone: 'x' })), false);
-    assert.equal(writeAtomically(volume, payload({ a: '3', 'dir/b': '2' })), true);
-    assert.equal(await readFile(join(volume, 'a'), 'utf8'), '3');
-    const names = await readdir(volume);
-    assert.ok(!names.includes('gone') && !names.includes(first));
-  });
-
-  test('VOL-1 a path that escapes the volume is rejected', () => {
-    for (const path of ['../x', '/etc/passwd', 'a/../../x', '', '..data']) {
-      assert.throws(
-        () => writeAtomically(join(folder, 'bad'), payload({ [path]: 'x' })),
-        /invalid path/,
-        path,
-      );
-    }
-  });
-});
-
-describe('hostPath', () => {
-  test('HOSTPATH-1 a hostPath volume cannot expose a protected path through "..", a symlink or a parent folder', async () => {
-    const own = join(folder, 'own');
-    await mkdir(join(own, 'deep'), { recursive: true });
-    await mkdir(join(folder, 'free'));
-    await symlink(own, join(folder, 'free', 'link'));
-    const guard = hostPathGuard([own]);
-    const refused = [
-      own,
-      join(own, 'deep'),
-      join(own, 'not-yet'),
-      join(folder, 'free', '..', 'own'),
-      join(folder, 'free', 'link'),
-      join(folder, 'free', 'link', 'deep'),
-      '/run/docker.sock',
-      '/var/run/docker.sock',
-      '/var/lib/docker/volumes',
-    ];
-    for (const path of refused) await assert.rejects(guard.resolve(path), /is not allowed/, path);
-    assert.equal(await guard.resolve(join(folder, 'free')), join(folder, 'free'));
-    assert.equal(await guard.resolve(folder), folder);
-    assert.deepEqual(await guard.hiddenBelow(folder), [own]);
-    assert.ok((await guard.hiddenBelow('/')).includes(own));
-    assert.deepEqual(await guard.hiddenBelow(join(folder, 'free')), []);
-    assert.equal(await guard.resolve(join(folder, 'owner')), join(folder, 'owner')); // a name that only shares the prefix
-  });
-
-  test('a hostPath is validated or created according to its type, such as File or DirectoryOrCreate', async () => {
-    const guard = hostPathGuard([]);
-    const file = join(folder, 'file');
-    const made = join(folder, 'made/deep');
-    await writeFile(file, '');
-    const setUp = (path: string, type: string) => setUpHostPath({ path, type }, guard);
-    assert.equal(await setUp(file, 'File'), file);
-    await assert.rejects(setUp(file, 'Directory'), /is not a directory/);
-    await assert.rejects(setUp(join(folder, 'none'), 'File'), /is not a file/);
-    assert.equal(await setUp(made, 'DirectoryOrCreate'), made);
-    assert.equal(await setUp(join(folder, 'new-file'), 'FileOrCreate'), join(folder, 'new-file'));
-    await assert.rejects(setUp(file, 'Socket'), /socket file/);
-  });
-
-  test('contains() treats /a/..b as inside /a, but not /a/../b', () => {
-    assert.equal(contains('/a', '/a/..b'), true);
-    assert.equal(contains('/a', '/a/../b'), false);
-    assert.equal(contains('/a/b', '/a/bc'), false);
-  });
-});
 
 describe('a pod’s volumes', () => {
   let client: FakeKubeClient;

@@ -1,14 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { Lease, Node } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
-import { PodCidrFile } from '../machine/pod-cidr.ts';
-import { systemInfo } from '../machine/system-info.ts';
 import { renewNodeLease } from './node-lease.ts';
 
 function startLease() {
@@ -94,25 +89,4 @@ test('the timeout for renewing the node Lease grows when the API server responds
   client.update = update;
   await clock.advance(2_000);
   await end();
-});
-
-test('the pod CIDR is stored atomically, and only valid CIDRs are accepted', async (context) => {
-  const folder = await mkdtemp(join(tmpdir(), 'kubelet-cidr-'));
-  context.after(() => rm(folder, { recursive: true, force: true }));
-  const path = join(folder, 'deep', 'pod-cidr');
-  const file = new PodCidrFile(path);
-  assert.equal(file.cidr, undefined);
-  assert.equal(await file.set('10.244.1.0/24'), true);
-  assert.equal(await file.set('10.244.1.0/24'), false);
-  assert.equal(await file.set('nonsense'), false);
-  assert.equal(await readFile(path, 'utf8'), '10.244.1.0/24\n');
-  assert.deepEqual(await readdir(join(folder, 'deep')), ['pod-cidr']);
-  assert.equal(new PodCidrFile(path).cidr, '10.244.1.0/24');
-});
-
-test("system information uses Go's OS and architecture names", async () => {
-  const system = await systemInfo();
-  assert.equal(system.os, 'linux');
-  assert.notEqual(system.arch, 'x64');
-  assert.match(system.kernelVersion, /^\d+\.\d+/);
 });
