@@ -7,7 +7,6 @@ import { describeDriver, withArgs } from '@kubelab/lab/plan';
 import { withinDriverLimits } from '../../up/driver-limits.ts';
 import { configOfText } from '../../up/request.ts';
 import { chooseKindNetwork } from '../network.ts';
-import { readToml } from './toml.ts';
 
 const TAINT = 'node-role.kubernetes.io/control-plane:NoSchedule';
 const read = (file: object) => configOfText(JSON.stringify({ kind: 'Cluster', ...file }), 'kind.yaml');
@@ -323,8 +322,31 @@ suite('other settings in kind configuration files', () => {
     assert.deepEqual(notices, [
       'containerdConfigPatches: sandbox_image is ignored: kubelab has no equivalent',
     ]);
-    for (const text of ['[a', 'a = [1', 'a', 'a = "b', `a = ${'['.repeat(99)}`])
-      assert.throws(() => readToml(text), /^Error: expected/);
+  });
+
+  test('a containerd patch may have a BOM, CRLF line endings and multi-line strings', async () => {
+    const toml = '[plugins.cri.registry] # A comment\nconfig_path = """\n/etc/certs.d"""\n';
+    for (const text of [toml, `\uFEFF${toml}`, toml.replaceAll('\n', '\r\n')])
+      assert.equal((await read({ containerdConfigPatches: [text] })).registries?.hostsDir, '/etc/certs.d');
+  });
+
+  test('an unsupported containerd setting causes a notice, whatever the type of its value', async () => {
+    const toml = 'a = 2024-01-01\nb = 9223372036854775807\nc = []\nd = [[{ e = 1 }]]\n[[f]]\ng = 1.5';
+    assert.deepEqual(
+      (await read({ containerdConfigPatches: [toml] })).notices,
+      ['a', 'b', 'c', 'd.e', 'f.g'].map(
+        (key) => `containerdConfigPatches: ${key} is ignored: kubelab has no equivalent`,
+      ),
+    );
+  });
+
+  test('invalid TOML is reported with its position, and without the content of the patch', async () => {
+    for (const text of ['[a', 'a = [1', 'a', 'a = "b', 'password = 1', `a = ${'['.repeat(9999)}`])
+      await assert.rejects(read({ containerdConfigPatches: ['', `password = "secret"\n${text}`] }), {
+        name: 'UsageError',
+        message:
+          /^(?!.*secret).*containerdConfigPatches\[1\]: Invalid TOML.*\(line 2, column \d+ of the patch\)$/,
+      });
   });
 
   test('a mirror of Docker Hub whose API is not at /v2 is a setting for containerd only', async () => {

@@ -1,10 +1,15 @@
 /** Translates the `containerdConfigPatches` of a kind file into the registry settings of a lab. Pure. */
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import type { RegistrySettings } from '@kubelab/lab/plan';
+import { parse as parseToml, TomlError } from 'smol-toml';
 import type { Fields } from '../../core/fields.ts';
 import { isTree } from './kubeadm/documents.ts';
 import type { ParseYaml } from './kubeadm/patches.ts';
-import { readToml, type TomlSetting } from './toml.ts';
+
+interface TomlSetting {
+  readonly keys: readonly string[];
+  readonly value: unknown;
+}
 
 /** Matches the CRI plugin's name in each version of containerd's configuration format. */
 const CRI_PLUGIN = /^(cri|io\.containerd\.(grpc\.v1\.cri|cri\.v1\.(images|runtime)))$/;
@@ -81,14 +86,29 @@ function readSettings(fields: Fields, parseYaml: ParseYaml): TomlSetting[] {
   ].flat();
 }
 
+function readToml(text: string): TomlSetting[] {
+  try {
+    return leaves([], parseToml(text, { integersAsBigInt: true }));
+  } catch (error) {
+    if (!(error instanceof TomlError)) throw error;
+    // The rest of the message quotes the patch, which may contain a registry's password.
+    const [reason] = error.message.split('\n');
+    throw new Error(`${reason} (line ${error.line}, column ${error.column} of the patch)`, { cause: error });
+  }
+}
+
+/** Flattens tables and arrays of tables into a list of settings. */
+function leaves(keys: readonly string[], value: unknown): TomlSetting[] {
+  if (Array.isArray(value) && value.flat(Infinity).some(isTree))
+    return value.flatMap((item) => leaves(keys, item));
+  if (!isTree(value) || value instanceof Date) return [{ keys, value }];
+  return Object.entries(value).flatMap(([key, inner]) => leaves([...keys, key], inner));
+}
+
 /** Converts a JSON patch operation to settings. An operation without a value, such as `remove`, is reported as an unsupported setting. */
 function ofOperation(operation: unknown): TomlSetting[] {
   if (!isTree(operation) || typeof operation['path'] !== 'string') throw new Error('expected a JSON patch');
   const keys = operation['path'].split('/').slice(1);
-  const leaves = (at: readonly string[], value: unknown): TomlSetting[] =>
-    isTree(value)
-      ? Object.entries(value).flatMap(([key, inner]) => leaves([...at, key], inner))
-      : [{ keys: at, value }];
   if (operation['op'] === 'test') return [];
   return operation['value'] === undefined
     ? [{ keys: [...keys, `(${String(operation['op'])})`], value: '' }]
