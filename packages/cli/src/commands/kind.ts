@@ -131,7 +131,7 @@ async function createCluster(flags: KindFlags, report: Reporter): Promise<void> 
   const { READY_MS } = await import('../cluster/wait-ready.ts');
   const { readKindFile, requireNew, withKindHint } = await import('../kind/create.ts');
   const { upLab } = await import('../operations/up.ts');
-  const { configOfText, FILE_BYTES_MAX } = await import('../up/request.ts');
+  const { configOfText, FILE_BYTES_MAX } = await import('../up/config-file.ts');
   const tell = report.info;
   const notify = (notice: string) => warn(`WARNING: ${notice}`);
   const { text, source } = await readKindFile(flags.config, FILE_BYTES_MAX);

@@ -5,7 +5,7 @@ import { upLab } from '../operations/up.ts';
 import { tell, terminalReporter, warn } from '../terminal.ts';
 import { UP_FLAGS } from '../up/flags.ts';
 import { withStartHint } from '../up/rejected-config.ts';
-import { readConfigFile } from '../up/request.ts';
+import { readConfigFile } from '../up/config-file.ts';
 import { printStarted } from './next-steps.ts';
 
 export const up = defineCommand({

@@ -13,7 +13,7 @@ import { upLab } from '../operations/up.ts';
 import { type Reporter, SILENT } from '../reporter.ts';
 import { THIS_COMMAND } from '../this-command.ts';
 import type { UpFlags } from '../up/flags.ts';
-import { readConfigFile } from '../up/request.ts';
+import { readConfigFile } from '../up/config-file.ts';
 import { temporaryLabFolder } from '../user-folders.ts';
 
 const SAVE = 'after-setup';

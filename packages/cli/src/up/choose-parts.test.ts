@@ -17,7 +17,7 @@ import {
 import { SMALL_LAB } from '@kubelab/lab/testing';
 import { chooseParts } from './choose-parts.ts';
 import { UP_FLAGS } from './flags.ts';
-import { readConfigFile } from './request.ts';
+import { readConfigFile } from './config-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-parts-'));
 after(() => rmSync(folder, { recursive: true }));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { configOfText } from './request.ts';
+import { configOfText } from './config-file.ts';
 
 const read = (text: string) => configOfText(text, '/labs/lab.yaml');
 const kind = (text: string) => read(`kind: Cluster\n${text}`);

@@ -8,7 +8,8 @@ import { LabFolder } from '@kubelab/lab';
 import { planLab } from '@kubelab/lab/plan';
 import { testAllocator } from '@kubelab/lab/testing';
 import { withStartHint } from './rejected-config.ts';
-import { readConfigFile, requestOf } from './request.ts';
+import { readConfigFile } from './config-file.ts';
+import { requestOf } from './request.ts';
 
 test('if a configuration file is rejected but its lab already exists, the error explains how to start the lab', async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-test-'));

@@ -2,7 +2,7 @@ import { harmless, UsageError } from '@kubelab/component-base';
 import { readText } from '@kubelab/component-base/text';
 import { LabFolder } from '@kubelab/lab';
 import { expandK3dVariables } from './core/k3d-config.ts';
-import { FILE_BYTES_MAX } from './request.ts';
+import { FILE_BYTES_MAX } from './config-file.ts';
 
 /**
  * If the lab already exists, adds a hint to a configuration error on how to start the lab without the configuration file. An earlier

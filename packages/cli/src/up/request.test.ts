@@ -7,7 +7,8 @@ import { planLab } from '@kubelab/lab/plan';
 import { testAllocator } from '@kubelab/lab/testing';
 import { requireCniSupport } from './cni.ts';
 import type { UpFlags } from './flags.ts';
-import { readConfigFile, requestOf } from './request.ts';
+import { readConfigFile } from './config-file.ts';
+import { requestOf } from './request.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
 after(() => rm(folder, { recursive: true }));

@@ -1,10 +1,5 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { homedir, networkInterfaces } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
-import { decodeText, readText } from '@kubelab/component-base/text';
 import {
-  type ApiListener,
   controlPlaneNodes,
   type Defined,
   type DriverName,
@@ -14,7 +9,6 @@ import {
   type LabPlan,
   type LabRequest,
   membersOf,
-  type NodeMount,
   NODES_MAX,
   pickSettings,
   type Setting,
@@ -24,12 +18,10 @@ import {
 } from '@kubelab/lab/plan';
 import { readKubeletArgs, requireValidMarks } from '../core/kubelet-args.ts';
 import { WrongDriverError } from '../core/up-errors.ts';
-import { expandK3dVariables } from './core/k3d-config.ts';
+import { apiListener } from './api-listener.ts';
 import type { UpFlags } from './flags.ts';
 import { requireUnchanged, requireValid, settingsOfFlags } from './setting-values.ts';
 
-export const FILE_BYTES_MAX = 1 << 20;
-const NO_CONFIG: LabConfig = { notices: [] };
 /** The defaults for a new lab. Those of changeable settings are applied when a component starts. */
 const DEFAULTS = Object.fromEntries(
   SETTING_LIST.filter((setting) => !isChangeable(setting)).map((setting) => [setting.name, setting.default]),
@@ -38,75 +30,6 @@ const DEFAULTS = Object.fromEntries(
 const LIGHT = { driver: 'hollow', timings: 'light', nodes: 1, etcd: 1, apiservers: 1 } as const;
 const OWN_CNI = { runtime: 'containerd' } as const;
 const SYSTEMD = { driver: 'docker', runtime: 'containerd', timings: 'repair' } as const;
-
-/** Reads a lab's configuration file. Relative paths are resolved against the file's folder, or, for a kind file, the working directory. */
-export async function readConfigFile(path: string | undefined): Promise<LabConfig> {
-  if (path === undefined) return NO_CONFIG;
-  const text = await readText(path, FILE_BYTES_MAX).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') throw new UsageError(`file not found: ${path}`);
-    throw error.code === 'EISDIR' ? new UsageError(`${path} is a folder`) : error;
-  });
-  return configOfText(text, path);
-}
-
-/**
- * Reads the files in `folder` whose names match `wanted`. A missing folder counts as empty, because it would be mounted as an empty folder.
- */
-function readFolder(folder: string, wanted: RegExp): Record<string, string> {
-  const names = statSync(folder, { throwIfNoEntry: false })
-    ? readdirSync(folder).filter((name) => wanted.test(name))
-    : [];
-  return Object.fromEntries(
-    names.map((name) => [name, decodeText(readFileSync(resolve(folder, name)), join(folder, name))]),
-  );
-}
-
-export async function configOfText(text: string, path: string): Promise<LabConfig> {
-  const { contentOf, yamlDocuments, yamlValue } = await import('../yaml-file.ts');
-  const { readLabConfig } = await import('./core/lab-config.ts');
-  const expanded = expandK3dVariables(text, process.env);
-  // Allow duplicate keys in a patch, as kind does.
-  const parsePatch = (patch: string) =>
-    yamlDocuments(patch, `${path}: a patch`)
-      .map((document) => contentOf(document, `${path}: a patch`))
-      .filter((value) => value !== null);
-  const config = readLabConfig(yamlValue(expanded.text, path), path, parsePatch, (folder, wanted) =>
-    readFolder(expandHome(folder, path), wanted),
-  );
-  const absolute = (file: string) => resolve(config.pathsFrom ?? dirname(path), expandHome(file, path));
-  const { registries, nodes, store, upstreamDir, componentMounts } = config;
-  const placed = (mounts: readonly NodeMount[] | undefined) =>
-    mounts?.map((mount) =>
-      mount.isInLab === true ? mount : { ...mount, hostPath: absolute(mount.hostPath) },
-    );
-  const ifNamed = (file: string | undefined) => file && absolute(file);
-  return {
-    ...config,
-    upstreamDir: ifNamed(upstreamDir),
-    store: store && {
-      urls: store.urls,
-      caFile: ifNamed(store.caFile),
-      certFile: ifNamed(store.certFile),
-      keyFile: ifNamed(store.keyFile),
-    },
-    notices: [...expanded.notices, ...config.notices],
-    nodes: nodes?.map((node) => ({ ...node, mounts: placed(node.mounts) })),
-    componentMounts:
-      componentMounts &&
-      Object.fromEntries(Object.entries(componentMounts).map(([part, mounts]) => [part, placed(mounts)])),
-    registries: registries && { ...registries, certificates: registries.certificates?.map(absolute) },
-  };
-}
-
-/** Expands `~`. Rejects other shell or Windows path syntax, because kubelab would create a folder with that literal name. */
-function expandHome(file: string, source: string): string {
-  if (/^~(\/|$)/.test(file)) return join(homedir(), file.slice(1));
-  if (!/^([~$]|%\w+%|[a-z]:\\)/i.test(file)) return file;
-  throw new UsageError(
-    `${source}: cannot expand the path "${file}"`,
-    'use an absolute path, or start it with "~/" or "./"',
-  );
-}
 
 /**
  * Merges the settings for a lab. In order of precedence they come from the flags, the file, the existing lab and the defaults. Throws usage
@@ -274,28 +197,4 @@ export function requireHosts(
       `the control-plane nodes of lab "${current.name}" are containers, so API servers cannot be added`,
       'set --apiservers when you create the lab',
     );
-}
-
-const ANY = '0.0.0.0';
-/** Matches the network interfaces of container engines and labs, which other machines cannot reach. */
-const INNER = /^(docker|br-|veth|cni|virbr|kubelab)/;
-
-/** Resolves `--listen`, which is one of this machine's addresses or 0.0.0.0 for all of them. */
-function apiListener(address: string | undefined): ApiListener | undefined {
-  if (address === undefined) return undefined;
-  if (address === '127.0.0.1' || address === 'localhost')
-    return { address: '127.0.0.1', names: ['127.0.0.1'] };
-  const all = Object.entries(networkInterfaces()).flatMap(([name, list = []]) =>
-    list.filter(({ family, internal }) => family === 'IPv4' && !internal).map((each) => ({ ...each, name })),
-  );
-  const own = all.filter(({ name }) => !INNER.test(name)).map((each) => each.address);
-  if (address === ANY) return own.length > 0 ? { address, names: own } : apiListener('127.0.0.1');
-  // Accept any local address, even a container engine's bridge address. Listening there makes the API reachable from containers.
-  if (all.some((each) => each.address === address)) return { address, names: [address] };
-  throw new UsageError(
-    `"${address}" is not an IPv4 address of this machine`,
-    own.length === 0
-      ? 'this machine has only a loopback address'
-      : `use one of ${own.join(', ')}, or ${ANY} to listen on all addresses`,
-  );
 }

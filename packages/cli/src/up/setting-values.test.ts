@@ -5,7 +5,8 @@ import { extendPlan, memberCommand, membersOf, planLab, SETTING_LIST } from '@ku
 import { testAllocator } from '@kubelab/lab/testing';
 import { hollowKubeletArguments } from '@kubelab/node/hollow';
 import { UP_FLAGS } from './flags.ts';
-import { configOfText, ignoredSettings, requestOf } from './request.ts';
+import { configOfText } from './config-file.ts';
+import { ignoredSettings, requestOf } from './request.ts';
 
 function up(argv: readonly string[], current?: ReturnType<typeof planLab>) {
   const asked = requestOf('lab', parseFlags(UP_FLAGS, { argv }), { notices: [] }, current);

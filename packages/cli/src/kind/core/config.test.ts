@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { suite, test } from 'node:test';
 import { describeDriver, withArgs } from '@kubelab/lab/plan';
 import { withinDriverLimits } from '../../up/driver-limits.ts';
-import { configOfText } from '../../up/request.ts';
+import { configOfText } from '../../up/config-file.ts';
 import { chooseKindNetwork } from '../network.ts';
 
 const TAINT = 'node-role.kubernetes.io/control-plane:NoSchedule';
