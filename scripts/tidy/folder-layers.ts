@@ -8,7 +8,7 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     ['archive-file.ts', 'output.ts', 'replace-file.ts', 'user-folders.ts', 'yaml-file.ts'],
     ['command.ts', 'terminal.ts', 'demo', 'doctor', 'join', 'kubeconfig'],
     ['cluster', 'completion', 'kubectl'],
-    ['forbidden', 'kind', 'status', 'trace'],
+    ['addons', 'forbidden', 'kind', 'status', 'trace'],
     ['backup', 'record', 'up'],
     ['operations'],
     ['crashtest', 'learn'],

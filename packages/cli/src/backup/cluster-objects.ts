@@ -1,4 +1,4 @@
-import { corefile } from '../kind/core/objects.ts';
+import { corefile } from '../addons/core/objects.ts';
 import { isMarked, type Manifest } from './manifest.ts';
 
 /**

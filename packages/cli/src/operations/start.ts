@@ -187,7 +187,7 @@ function startSteps(
     hasKubeadmObjects(plan) && {
       title: 'Waiting for the pods in kube-system',
       run: async (tell, skip) =>
-        (await import('../kind/addons.ts')).kindAddonsReady(
+        (await import('../addons/install.ts')).addonsReady(
           { ...waiter, tell },
           { started, sinceMs, withoutPlugin },
           skip,

@@ -44,18 +44,18 @@ const RBAC = 'rbac.authorization.k8s.io';
 const PROXY_OPTIONS = 'kubelab.dev/up-options';
 const proxyOptionsText = (plan: LabPlan) => JSON.stringify(kubeProxyOptionsOf(plan));
 
-export interface KindObject {
+export interface AddonObject {
   readonly type: ResourceType;
   readonly object: NewObject<KubeObject>;
 }
 
-function typed<T extends KubeObject>(type: ResourceType<T>, object: NewObject<T>): KindObject {
+function typed<T extends KubeObject>(type: ResourceType<T>, object: NewObject<T>): AddonObject {
   return { type, object };
 }
 
 /** Returns the objects in the order in which to create them: each ServiceAccount comes before the workload that uses it. */
-export function kindObjects(plan: LabPlan): KindObject[] {
-  const addon = (name: KindWorkload, ...objects: KindObject[]) =>
+export function addonObjects(plan: LabPlan): AddonObject[] {
+  const addon = (name: KindWorkload, ...objects: AddonObject[]) =>
     (plan.kindAddons ?? plan.addonPods ?? []).some((each) => each === name)
       ? [typed(ServiceAccount, { metadata: metadata(name) }), ...objects]
       : [];
@@ -74,7 +74,7 @@ export function kindObjects(plan: LabPlan): KindObject[] {
   ];
 }
 
-function proxyObjects(plan: LabPlan): KindObject[] {
+function proxyObjects(plan: LabPlan): AddonObject[] {
   if (!runsInPods(plan, 'kube-proxy'))
     return [
       configMap('kube-proxy', { 'config.conf': kubeProxyConfig(plan) }),
@@ -95,7 +95,7 @@ function proxyObjects(plan: LabPlan): KindObject[] {
   ];
 }
 
-function dnsWorkload(plan: LabPlan): KindObject[] {
+function dnsWorkload(plan: LabPlan): AddonObject[] {
   const { hasPodNetwork, usesHostPrograms } = describeLab(plan);
   if (!runsInPods(plan, 'coredns')) return [typed(Deployment, builtInCoredns(hasPodNetwork))];
   const verbs = ['list', 'watch'];
@@ -112,7 +112,7 @@ function dnsWorkload(plan: LabPlan): KindObject[] {
   ];
 }
 
-function binding(name: string, role: string, account: string): KindObject {
+function binding(name: string, role: string, account: string): AddonObject {
   return typed(ClusterRoleBinding, {
     metadata: { name, labels: BOOTSTRAPPED },
     roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: role },
@@ -120,7 +120,7 @@ function binding(name: string, role: string, account: string): KindObject {
   });
 }
 
-function standardClass(): KindObject {
+function standardClass(): AddonObject {
   return typed(StorageClass, {
     metadata: {
       name: 'standard',
@@ -138,7 +138,7 @@ function metadata(name: string) {
   return { namespace: NAMESPACE, name, labels: BOOTSTRAPPED };
 }
 
-function configMap(name: string, data: Record<string, string>): KindObject {
+function configMap(name: string, data: Record<string, string>): AddonObject {
   // Omit the `BOOTSTRAPPED` label from the CoreDNS ConfigMap. Exports skip objects with that label, and they must include the Corefile
   // because users may edit it.
   const own = name === 'coredns' ? { namespace: NAMESPACE, name } : metadata(name);

@@ -1,4 +1,4 @@
-/** Installs the objects of kind and kubeadm, and reads the state of their add-ons. */
+/** Installs the add-ons of a kind cluster, or of any lab that runs them as pods, and waits for them. */
 import {
   ConfigMap,
   DaemonSet,
@@ -20,7 +20,7 @@ import { dnsReady, until, type Waiter, WaitTimeout } from '../cluster/wait-ready
 import { runsControllers } from '../core/enabled-controllers.ts';
 import { writeClusterInfo } from '../join/cluster-info.ts';
 import { NAMESPACE } from './core/kubeadm-workloads.ts';
-import { kindObjects, proxyOptionsPatch } from './core/objects.ts';
+import { addonObjects, proxyOptionsPatch } from './core/objects.ts';
 
 /**
  * An annotation that is set on the kube-system namespace once the add-ons are installed. It keeps kubelab from recreating add-on objects
@@ -51,7 +51,7 @@ interface Start {
  * In a new cluster, installs the add-ons and waits for their pods. In an existing cluster, only waits for the add-ons' existing pods.
  * As in kind, it is not an error if the cluster's configuration prevents the pods from starting.
  */
-export async function kindAddonsReady(
+export async function addonsReady(
   waiter: Waiter,
   start: Start,
   skip: (reason: string) => void,
@@ -87,7 +87,7 @@ export async function kindAddonsReady(
 async function install(client: KubeClient, lab: DriverLab): Promise<void> {
   // An earlier attempt may have created some objects, so get each one before creating it. Relying on AlreadyExists would not work for a
   // Service with a fixed address, where `create` fails with a different error.
-  for (const { type, object } of kindObjects(lab.plan)) {
+  for (const { type, object } of addonObjects(lab.plan)) {
     const { namespace, name = '' } = object.metadata;
     if ((await client.get(type, { namespace, name }).catch(ignoring('NotFound'))) === undefined)
       await client.create(type, object);

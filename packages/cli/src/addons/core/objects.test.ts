@@ -12,9 +12,9 @@ import {
   planLab,
 } from '@kubelab/lab/plan';
 import { parse, parseAllDocuments } from 'yaml';
-import { clusterConfig } from './cluster-config.ts';
-import { readKindConfig } from './config.ts';
-import { kindObjects, proxyOptionsPatch } from './objects.ts';
+import { clusterConfig } from '../../kind/core/cluster-config.ts';
+import { readKindConfig } from '../../kind/core/config.ts';
+import { addonObjects, proxyOptionsPatch } from './objects.ts';
 
 const CONTROL_PLANE = { labels: { 'node-role.kubernetes.io/control-plane': '' } };
 const allocate: Allocator = {
@@ -48,7 +48,7 @@ function flagsOf(plan: LabPlan): string[] {
 
 test("kubeadm-config has the cluster's networks in the form that Calico searches for", () => {
   const plan = planned({ ipFamily: 'dual', network: { podSubnet: '10.7.0.0/16,fd00:7::/56' } });
-  const found = kindObjects(plan).find(({ object }) => object.metadata.name === 'kubeadm-config');
+  const found = addonObjects(plan).find(({ object }) => object.metadata.name === 'kubeadm-config');
   const text = (found?.object as ConfigMap | undefined)?.data?.['ClusterConfiguration'] ?? '';
   assert.equal(/podSubnet: (.*)/.exec(text)?.[1], '10.7.0.0/16,fd00:7::/56');
   assert.equal((parse(text) as { clusterName: string }).clusterName, 'a');
@@ -56,7 +56,7 @@ test("kubeadm-config has the cluster's networks in the form that Calico searches
 
 test('a cluster without the default CNI plugin has no kindnet', () => {
   const names = (plan: LabPlan) =>
-    kindObjects(plan).flatMap(({ type, object }) =>
+    addonObjects(plan).flatMap(({ type, object }) =>
       type.kind === 'DaemonSet' ? [object.metadata.name] : [],
     );
   assert.deepEqual(names(planned()), ['kube-proxy', 'kindnet']);
@@ -104,7 +104,7 @@ test("kube-proxy's readiness probe uses the address from --healthz-bind-address"
   const plan = planned({
     nodeSettings: [{ ...CONTROL_PLANE, kubeProxyArgs: { 'healthz-bind-address': '[::1]:99' } }],
   });
-  const found = kindObjects(plan).find(({ type }) => type.kind === 'DaemonSet')?.object as DaemonSet;
+  const found = addonObjects(plan).find(({ type }) => type.kind === 'DaemonSet')?.object as DaemonSet;
   assert.deepEqual(found.spec.template.spec?.containers[0]?.readinessProbe?.httpGet, {
     host: '::1',
     port: 99,
@@ -113,12 +113,12 @@ test("kube-proxy's readiness probe uses the address from --healthz-bind-address"
 });
 
 const namesOf = (plan: LabPlan, kind: string) =>
-  kindObjects(plan).flatMap(({ type, object }) => (type.kind === kind ? [object.metadata.name] : []));
+  addonObjects(plan).flatMap(({ type, object }) => (type.kind === kind ? [object.metadata.name] : []));
 
 test("with the user's CNI plugin, DNS runs in pods with pod addresses, and kubeadm-config names the pod network", () => {
   const plain = planned({ cni: 'none', kindAddons: undefined, kindCluster: undefined });
   for (const plan of [plain, planned({ cni: 'none' })]) {
-    const dns = kindObjects(plan).find(({ type }) => type.kind === 'Deployment')?.object as Deployment;
+    const dns = addonObjects(plan).find(({ type }) => type.kind === 'Deployment')?.object as Deployment;
     const { metadata, spec } = dns.spec.template;
     assert.deepEqual([metadata?.annotations, spec?.hostNetwork], [undefined, undefined]);
     assert.deepEqual(spec?.containers[0]?.args, ['-conf', '/etc/coredns/Corefile']);
@@ -137,7 +137,7 @@ test('only new labs with systemd or without a pod network run add-ons in pods', 
 
 test("a changed --proxy-mode is written to kube-proxy's ConfigMap, which keeps the user's edits", () => {
   const plan = planned({ kindAddons: undefined, init: 'systemd' });
-  const found = kindObjects(plan).find(({ type }) => type.kind === 'ConfigMap')?.object as ConfigMap;
+  const found = addonObjects(plan).find(({ type }) => type.kind === 'ConfigMap')?.object as ConfigMap;
   const edited = { ...found, data: { 'config.conf': 'ipvs:\n  scheduler: ""\nmode: iptables\nmine: 1\n' } };
   assert.equal(proxyOptionsPatch(plan, edited), undefined);
   assert.partialDeepStrictEqual(
