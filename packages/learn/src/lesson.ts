@@ -143,7 +143,7 @@ export function isFile(path: string): boolean {
 }
 
 /** Reports whether the file is inside the folder, and no part of its relative path is hidden. Symbolic links are resolved. */
-export function isWithin(folder: string, path: string): boolean {
+export function isVisibleIn(path: string, folder: string): boolean {
   return !relative(folder, realpathSync(path))
     .split(sep)
     .some((part) => part.startsWith('.'));
@@ -164,7 +164,7 @@ function ownFile({ folder }: Lesson, path: string): string {
   if (!isFile(path)) throw new Error(`${join(folder, 'index.json')} refers to ${path}, which is not a file`);
   const above = [dirname(folder), dirname(dirname(folder))];
   const courses = above.filter((each) => exists(join(each, 'structure.json')));
-  if (![folder, ...courses].some((each) => isWithin(each, path)))
+  if (![folder, ...courses].some((each) => isVisibleIn(path, each)))
     throw new Error(
       `${path} is outside the lesson and its course, or is a hidden file that is not listed by name in "details.assets"`,
     );

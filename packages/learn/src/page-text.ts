@@ -6,7 +6,7 @@ import { type TextElement, type TextNode, textOf } from '@kubelab/ui-common/less
 import { mapElements, parseMarkdown } from './core/markdown.ts';
 import type { Page } from './core/scenario.ts';
 import { type Help, helpIn, isHelp } from './core/step-text.ts';
-import { isFile, isWithin, type Lesson, readLessonFile, readTextFile, ROOT } from './lesson.ts';
+import { isFile, isVisibleIn, type Lesson, readLessonFile, readTextFile, ROOT } from './lesson.ts';
 
 /** Holds copies of the source files that the built-in lessons link to, because an installed package does not include the source tree. */
 export const PACKED_SOURCES = 'dist/lesson-sources';
@@ -84,7 +84,7 @@ function withTarget(
   const top = resolve(lesson.folder, '../..');
   const wanted = resolve(from, name);
   const path = [wanted, join(ROOT, PACKED_SOURCES, relative(ROOT, wanted))].find(
-    (each) => isFile(each) && isWithin(top, each),
+    (each) => isFile(each) && isVisibleIn(each, top),
   );
   const target = path === undefined ? undefined : tag === 'img' ? imageUrl(path) : linesOf(path, fragment);
   if (target === undefined) {

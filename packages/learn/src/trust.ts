@@ -4,7 +4,7 @@ import { join, relative } from 'node:path';
 import { attempt, ifMissing } from '@kubelab/component-base';
 import { decodeText } from '@kubelab/component-base/text';
 import { type Driver, riskNotice } from './core/risks.ts';
-import { isBuiltIn, isFile, isWithin, type Lesson, readAssets, readLessonFile } from './lesson.ts';
+import { isBuiltIn, isFile, isVisibleIn, type Lesson, readAssets, readLessonFile } from './lesson.ts';
 import { readTrusted } from './records.ts';
 
 const FILE_BYTES_MAX = 1 << 20;
@@ -36,7 +36,7 @@ function* textsOf(lesson: Lesson): Generator<readonly [string, string]> {
   for (const name of new Set(named)) yield [name, ifValid(() => readLessonFile(lesson, name)) ?? ''];
   for (const name of globSync('**/*.{yaml,yml,json,sh}', { cwd: folder, exclude: ['**/node_modules'] })) {
     const path = join(folder, name);
-    if (isFile(path) && isWithin(folder, path) && statSync(path).size <= FILE_BYTES_MAX)
+    if (isFile(path) && isVisibleIn(path, folder) && statSync(path).size <= FILE_BYTES_MAX)
       yield [name, textOf(readFileSync(path))];
   }
   for (const { source, bytes } of ifValid(() => readAssets(lesson).files) ?? [])

@@ -11,7 +11,7 @@ import { leftOutOfBackup } from '../backup/left-out.ts';
 import { saveSnapshot } from '../backup/store-snapshot.ts';
 import { adminClient } from '../cluster/clients.ts';
 import { defineCommand } from '../command.ts';
-import { isTaken } from '../replace-file.ts';
+import { isTaken } from '../write-user-file.ts';
 
 const ANSWER_MS = 5000;
 

@@ -8,7 +8,7 @@ import { pathExists } from '@kubelab/component-base/path-exists';
 import { readText } from '@kubelab/component-base/text';
 import { type DriverLab, labHome } from '@kubelab/lab';
 import { type LabPlan, machineName } from '@kubelab/lab/plan';
-import { ownStream, replaceFile } from '../replace-file.ts';
+import { ownStream, writeUserFile } from '../write-user-file.ts';
 import type { Kubeconfig } from './kubeconfig-text.ts';
 
 const LOCK_TRIES = 40;
@@ -88,7 +88,7 @@ export async function changeKubeconfig(
 ): Promise<void> {
   // A device or pipe has no content to merge with, to lock or to back up.
   if (ownStream(path) !== undefined || (pathExists(path) && !(await stat(path)).isFile()))
-    return await replaceFile(path, change('') ?? '');
+    return await writeUserFile(path, change('') ?? '');
   using _lock = await lock(path);
   await rewrite(path, change, keepsOriginal).catch(naming(path));
 }
@@ -106,11 +106,11 @@ async function rewrite(
   const before = isThere ? await readText(path) : '';
   const after = change(before);
   if (after === undefined) return;
-  if (!isThere) return await replaceFile(path, after);
+  if (!isThere) return await writeUserFile(path, after);
   await access(path, constants.W_OK);
   if (keepsOriginal && !OWN_ENTRY.test(before) && !pathExists(`${path}.before-kubelab`))
     await copyFile(path, `${path}.before-kubelab`);
-  await replaceFile(path, after, (unfinished) => copyOwner(path, unfinished));
+  await writeUserFile(path, after, (unfinished) => copyOwner(path, unfinished));
 }
 
 /**

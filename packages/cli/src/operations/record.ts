@@ -4,7 +4,7 @@ import type { OpenLab } from '@kubelab/lab';
 import { adminKubeconfig } from '../cluster/clients.ts';
 import { gatherRecording } from '../record/gather.ts';
 import { parseSize, requireOutputFile } from '../record/output-file.ts';
-import { replaceFile } from '../replace-file.ts';
+import { writeUserFile } from '../write-user-file.ts';
 
 export const RECORDING_SIZE = '10M';
 
@@ -19,6 +19,6 @@ export async function recordLab(
   await requireOutputFile(file);
   const whole = await gatherRecording(lab, hasLogs);
   const { html, recording } = packRecording(await recordingTemplate(), whole, bytesMax);
-  await replaceFile(file, html);
+  await writeUserFile(file, html);
   return { recording, bytes: Buffer.byteLength(html) };
 }

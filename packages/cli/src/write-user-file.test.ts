@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, suite, test } from 'node:test';
 import { changeKubeconfig, savedText } from './kubeconfig/merge-kubeconfig.ts';
-import { replaceFile } from './replace-file.ts';
+import { writeUserFile } from './write-user-file.ts';
 
 suite('writing to a path that the user has chosen', () => {
   let [folder, path] = ['', ''];
@@ -15,10 +15,10 @@ suite('writing to a path that the user has chosen', () => {
   });
   afterEach(() => rm(folder, { recursive: true }));
 
-  test('replaceFile keeps a symbolic link and writes to its target, even if the target does not exist yet', async () => {
+  test('writeUserFile keeps a symbolic link and writes to its target, even if the target does not exist yet', async () => {
     await symlink('real', path);
     for (const text of ['first', 'second']) {
-      await replaceFile(path, text);
+      await writeUserFile(path, text);
       assert.ok((await lstat(path)).isSymbolicLink());
       assert.equal(await readFile(join(folder, 'real'), 'utf8'), text);
     }

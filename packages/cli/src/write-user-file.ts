@@ -9,7 +9,7 @@ import { expecting, ifMissing, naming } from '@kubelab/component-base/errors';
  * Devices, pipes and bind mounts are written in place, because a rename would destroy them or fail. `prepare` can change the new file's
  * owner and mode before the rename.
  */
-export async function replaceFile(
+export async function writeUserFile(
   path: string,
   text: string,
   prepare?: (unfinished: string) => Promise<void>,
