@@ -1,5 +1,5 @@
 # The same lab with IPv4 and IPv6:
-# docker-compose -f docker-compose.yml -f docker-compose.dual.yml up
+# docker compose -f docker-compose.yml -f docker-compose.dual.yml up
 # Written by scripts/generate-compose.ts.
 services:
   init:

@@ -1,5 +1,5 @@
 # The same lab with IPv6 for pods and Services:
-# docker-compose -f docker-compose.yml -f docker-compose.ipv6.yml up
+# docker compose -f docker-compose.yml -f docker-compose.ipv6.yml up
 # Written by scripts/generate-compose.ts.
 services:
   init:

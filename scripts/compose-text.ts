@@ -1,16 +1,16 @@
 import { stringify } from 'yaml';
 import { composeFile, composeMtuOverlay, composeOverlay } from '../packages/lab/src/compose/file.ts';
 
-const HEADER = `# A lab as containers: docker-compose up, then docker-compose run --rm kubectl get nodes
+const HEADER = `# A lab as containers: docker compose up, then docker compose run --rm kubectl get nodes
 # Written by scripts/generate-compose.ts from the same plan and the same commands as the docker driver.
-# If port 6443 is in use: KUBELAB_PORT=16443 docker-compose up
+# If port 6443 is in use: KUBELAB_PORT=16443 docker compose up
 # docker push localhost:5001/web:1 makes an image available to all nodes; KUBELAB_REGISTRY_PORT changes the port.
-# If Docker rejects a capability such as CAP_SYSLOG: KUBELAB_CAP_SYSLOG=CHOWN docker-compose up (docs/reference/nodes.md).
+# If Docker rejects a capability such as CAP_SYSLOG: KUBELAB_CAP_SYSLOG=CHOWN docker compose up (docs/reference/nodes.md).
 # After updating the source: docker compose up --build. Behind a proxy, or without a registry: docs/image.md.
 `;
 
 const overlayHeader = (family: string, what: string) => `# The same lab with ${what}:
-# docker-compose -f docker-compose.yml -f docker-compose.${family}.yml up
+# docker compose -f docker-compose.yml -f docker-compose.${family}.yml up
 # Written by scripts/generate-compose.ts.
 `;
 
