@@ -4,7 +4,7 @@ import { baselineOf, RunBuilder, type Story } from '../testing/runs.ts';
 import { compare, learnBaseline } from './checks.ts';
 import { compareRuns } from './evidence.ts';
 import type { Fault } from './faults/index.ts';
-import { significant } from './findings.ts';
+import { significant, summaryOf } from './findings.ts';
 import { signsOfFailure } from './health.ts';
 import { diffText, findingText } from './report.ts';
 import type { Request, Run } from './run.ts';
@@ -104,6 +104,19 @@ test('the headline of a finding is one line; the injected fault and long values 
     `     undisturbed:    "${'ab'.repeat(50)}"`,
     `     with the fault: "${'cd'.repeat(50)}"`,
   ]);
+});
+
+test('a headline shortens a long object name, and keeps the symptom', () => {
+  const finding = findingOf(withBoth, runOf(withTls), 'crash', 'Secret db-tls');
+  const object = `Secret db-${'x'.repeat(240)}-tls`;
+  for (const ending of ['was never created.', 'was deleted and not recreated.']) {
+    const headline = summaryOf({
+      ...finding,
+      symptoms: [{ type: 'missing', object, message: `${object} ${ending}` }],
+    });
+    assert.equal(headline.replace(/x+…x+/, '…'), `Secret db-…-tls ${ending}`);
+    assert.ok(headline.length <= 120);
+  }
 });
 
 test('a finding for a lagging watch names the request that failed, not the change at which the lag began', () => {

@@ -52,6 +52,7 @@ const ORDER: Record<Symptom['type'], number> = {
 };
 const FREE_TEXT = /^status\.(.*\.)?\w*(message|msg|error|reason|description|detail)s?(\[\])?$/i;
 const HEADLINE_CHARACTERS_MAX = 120;
+const NAME_CHARACTERS_MIN = 21;
 /** Separates a message from the line of output that it quotes. */
 export const OUTPUT = ' Its output: ';
 
@@ -139,7 +140,7 @@ export function causeOf({ fault, evidence }: Pick<Finding, 'fault' | 'evidence'>
 
 /**
  * Returns a one-line summary, such as "Killed after creating Secret db-tls. Secret db-tls-internal was never created." If that is too long,
- * returns only the symptom.
+ * returns only the symptom, and shortens the object's name if necessary.
  */
 export function summaryOf(finding: Pick<Finding, 'fault' | 'symptoms' | 'evidence'>): string {
   const [cause, [main]] = [causeOf(finding), finding.symptoms];
@@ -149,5 +150,17 @@ export function summaryOf(finding: Pick<Finding, 'fault' | 'symptoms' | 'evidenc
   const symptom =
     main.type === 'field' && !fits(message) ? `${main.object} has a different ${main.field}.` : message;
   const lines = [`${cause} ${main.message}`, `${cause} ${symptom}`, symptom];
-  return lines.find(fits) ?? `${symptom.slice(0, HEADLINE_CHARACTERS_MAX - 1)}…`;
+  return lines.find(fits) ?? shortened(symptom, main.object);
+}
+
+/** Removes the middle of the object's name, because the names of related objects often differ at the end. */
+function shortened(symptom: string, object = ''): string {
+  const name = object.slice(object.indexOf(' ') + 1);
+  const room = Math.max(NAME_CHARACTERS_MIN, HEADLINE_CHARACTERS_MAX - (symptom.length - name.length));
+  const half = Math.floor((room - 1) / 2);
+  const line =
+    name.length > room
+      ? symptom.replaceAll(name, () => `${name.slice(0, half)}…${name.slice(-half)}`)
+      : symptom;
+  return line.length > HEADLINE_CHARACTERS_MAX ? `${line.slice(0, HEADLINE_CHARACTERS_MAX - 1)}…` : line;
 }
