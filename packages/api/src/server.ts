@@ -26,7 +26,7 @@ export * from './schema/index.ts';
 export * from './patch/index.ts';
 export * from './discovery/index.ts';
 export * from './openapi/index.ts';
-export * from './steps/prepare.ts';
+export { allowsCreateOnUpdate, applyDefaults, stampTimes } from './steps/prepare.ts';
 export { stampTimes as stampTaints } from './steps/prepare.ts';
 export * from './steps/validate.ts';
 export * from './steps/delete.ts';
@@ -63,3 +63,12 @@ export {
   validateLabelSelector,
   validateLabels,
 } from './kinds/shared/labels.ts';
+
+// These functions of `steps/` are wrapped, so that they also accept the rules of earlier releases.
+export {
+  allowsUnconditionalUpdate,
+  prepareForCreate,
+  prepareForUpdate,
+  validate,
+  warningsFor,
+} from './released-rules.ts';

@@ -2,7 +2,6 @@ import { type NamedResource, qualifiedResource } from '../errors.ts';
 import * as kinds from '../generated/kinds.ts';
 import type { KindRules, WithRules } from '../kind-rules.ts';
 import * as builtIn from './built-in.ts';
-import { areReleased, fromReleased } from './released-rules.ts';
 
 type Kinds = typeof kinds;
 
@@ -24,6 +23,5 @@ const BY_RESOURCE = new Map(
 
 /** Returns `rt.rules` if set, and otherwise the rules of the built-in resource with the same name. An unknown resource has no rules. */
 export function rulesOf(rt: NamedResource & WithRules): KindRules {
-  if (rt.rules === undefined) return BY_RESOURCE.get(qualifiedResource(rt)) ?? {};
-  return areReleased(rt.rules) ? fromReleased(rt.rules) : rt.rules;
+  return rt.rules ?? BY_RESOURCE.get(qualifiedResource(rt)) ?? {};
 }

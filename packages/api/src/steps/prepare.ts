@@ -12,7 +12,6 @@ import type { NamedResource } from '../errors.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
 import type { KindRules, WithRules } from '../kind-rules.ts';
 import { rulesOf } from '../kinds/index.ts';
-import { areReleased } from '../kinds/released-rules.ts';
 import { isReport, replaceAll } from '../kinds/shared/subresources.ts';
 import type { KubeObject } from '../meta.ts';
 import { isSameJson } from '../schema/values.ts';
@@ -34,7 +33,6 @@ export function prepareForCreate(rt: StrategyResource, object: WithStatus): void
   delete metadata.deletionTimestamp;
   delete metadata.deletionGracePeriodSeconds;
   delete metadata.selfLink;
-  if (areReleased(rules) && rules.prepareForCreate !== undefined) return rules.prepareForCreate(object);
   if (rules.desiredState !== undefined) metadata.generation = 1;
   if (rt.hasStatus) object.status = rules.firstStatus?.(object) ?? {};
   rules.stampTimes?.(object, metadata.creationTimestamp, undefined);
@@ -53,8 +51,6 @@ export function prepareForUpdate(
 ): void {
   const rules = rulesOf(rt);
   keepIdentity(object, old);
-  if (areReleased(rules) && rules.prepareForUpdate !== undefined)
-    return rules.prepareForUpdate(object, old, subresource);
   // The rules of a kind may increment the generation themselves, for a change that they discard.
   setOrDelete(object.metadata, 'generation', old.metadata.generation);
   if (subresource === undefined) {
@@ -73,7 +69,7 @@ export function prepareForUpdate(
  * STR-3: copies the UID, creation timestamp and deletion fields from the stored object. Changes to the name or namespace are left for
  * validation to reject.
  */
-function keepIdentity({ metadata }: KubeObject, old: KubeObject): void {
+export function keepIdentity({ metadata }: KubeObject, old: KubeObject): void {
   metadata.uid = old.metadata.uid;
   metadata.creationTimestamp = old.metadata.creationTimestamp;
   delete metadata.selfLink;

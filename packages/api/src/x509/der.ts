@@ -1,6 +1,6 @@
 /**
  * Splits DER into tags, lengths and contents. kubelab itself uses this module only to check the outer length, and leaves the parsing to
- * `@peculiar/x509`. The module's other functions are kept because `@kubelab/api/der` is a public API.
+ * `@peculiar/x509`.
  */
 
 /** Thrown for malformed or unexpected DER. The messages match Go's `encoding/asn1`. */
@@ -17,9 +17,6 @@ export const TAG = {
   sequence: 0x30,
   set: 0x31,
 } as const;
-
-/** Returns the tag byte of the constructed, context-specific field `[number]`. */
-export const explicitTag = (number: number): number => 0xa0 | number;
 
 export interface DerValue {
   readonly tag: number;
@@ -100,31 +97,4 @@ export class DerReader {
     if (length < 0x80) throw new DerError('asn1: structure error: non-minimal length');
     return length;
   }
-}
-
-/** @deprecated Use `@peculiar/x509`. */
-export function objectIdentifierOf({ content }: DerValue): string {
-  const arcs: number[] = [];
-  let arc = 0;
-  for (const byte of content) {
-    arc = arc * 128 + (byte & 0x7f);
-    if (arc > Number.MAX_SAFE_INTEGER / 128)
-      throw new DerError('asn1: structure error: base 128 integer too large');
-    if ((byte & 0x80) !== 0) continue;
-    if (arcs.length === 0) {
-      const first = Math.min(Math.floor(arc / 40), 2);
-      arcs.push(first, arc - first * 40);
-    } else arcs.push(arc);
-    arc = 0;
-  }
-  if (arcs.length === 0 || ((content.at(-1) ?? 0) & 0x80) !== 0)
-    throw new DerError('asn1: syntax error: truncated base 128 integer');
-  return arcs.join('.');
-}
-
-/** @deprecated Use `@peculiar/x509`. */
-export function textOf({ tag, content }: DerValue): string {
-  if (tag !== TAG.bmpString) return content.toString('utf8');
-  if (content.length % 2 !== 0) throw new DerError('asn1: syntax error: odd-length BMP string');
-  return Buffer.from(content).swap16().toString('utf16le');
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must } from '@kubelab/component-base';
-import { fieldNamesOf, fieldsOf, type KubeObject, required } from '../index.ts';
-import * as server from '../server.ts';
+import { fieldNamesOf, fieldsOf, type KubeObject, required } from './index.ts';
+import * as server from './server.ts';
 import type { ReleasedRules } from './released-rules.ts';
 
 const thing = (metadata: object = {}) => ({
