@@ -45,6 +45,7 @@ RUN cat /tmp/authorities.pem >>/etc/ssl/certs/ca-certificates.crt && rm /tmp/aut
 
 WORKDIR /kubelab
 COPY --from=dependencies /kubelab ./
+COPY --from=context /kubelab/LICENSE /kubelab/NOTICE ./
 COPY --from=context /kubelab/proto ./proto
 COPY --from=context /kubelab/packages ./packages
 COPY --from=context /kubelab/images/warm.ts /kubelab/images/member.sh ./images/

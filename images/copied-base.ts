@@ -131,7 +131,9 @@ async function copyPackages(target: string): Promise<void> {
     else
       await cp(join(ROOT, path), to, {
         recursive: true,
-        filter: (from) => !/\.(md|map|markdown|d\.[cm]?ts)$|\/\.bin$/.test(from),
+        // Without bundles, the API server reads the texts of `kubectl explain` from declaration files.
+        filter: (from) =>
+          path.includes('kubernetes-models') || !/\.(md|map|markdown|d\.[cm]?ts)$|\/\.bin$/.test(from),
       }).catch(ifMissing); // The lock file also lists packages for other platforms.
   }
 }

@@ -2,6 +2,7 @@ import { rm } from 'node:fs/promises';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { type Plugin, rolldown } from 'rolldown';
 import { COMPONENTS, sourceOf } from '../../packages/lab/src/self.ts';
+import { descriptionsAsFiles } from './descriptions.ts';
 import { builtinsOnDemand, SMALL_TEXT, TREESHAKE, tablesAsFiles } from './quick-start.ts';
 
 /**
@@ -41,7 +42,7 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
       options.withPackages
         ? NEVER_BUNDLED.test(id)
         : !OWN.test(id) && !id.startsWith('.') && !id.startsWith('entry:') && !isAbsolute(id),
-    plugins: [entryFiles(options), places(target), tablesAsFiles, builtinsOnDemand],
+    plugins: [descriptionsAsFiles, entryFiles(options), places(target), tablesAsFiles, builtinsOnDemand],
     treeshake: TREESHAKE,
     // Keep each entry's code in its entry file. Otherwise, an entry that other modules import moves to a shared chunk, where it cannot
     // detect that it is the main module.

@@ -18,7 +18,9 @@ test('the root package.json lists every external dependency of the workspace pac
   const needed = readdirSync(join(ROOT, 'packages'))
     .map((name) => manifest(`packages/${name}`))
     .flatMap(({ dependencies = {} }) => Object.entries(dependencies))
-    .filter(([name]) => !/^(@kubelab\/|raft-consensus$)/.test(name));
+    .filter(([name]) => !/^(@kubelab\/|raft-consensus$)/.test(name))
+    // The package contains the texts from these, which `descriptions.ts` extracts.
+    .filter(([name]) => !/^@?kubernetes-models\b/.test(name));
   const { dependencies = {} } = manifest('.');
   const missing = needed.filter(([name, version]) => dependencies[name] !== version);
   assert.deepEqual(

@@ -25,7 +25,7 @@ export { encodeDocumentV2, V2_PROTOBUF } from './v2-protobuf.ts';
 /** The version of the API description from which the table was generated. */
 const API_VERSION = `v1.${KUBERNETES_MINOR}.0`;
 /** Increase this whenever the generated OpenAPI documents change but the schema table does not. */
-const FORMAT = 5;
+const FORMAT = 6;
 
 type Served = readonly ServedResource[];
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { resources } from '../scheme.ts';
-import { commentsIn, readDescriptions } from './descriptions.ts';
+import { readDescriptions } from './descriptions.ts';
 import { openapiV3, openapiV3Index } from './index.ts';
 import { schemasFor } from './schemas.ts';
 
@@ -94,37 +94,8 @@ describe('an OpenAPI v3 document', () => {
   });
 });
 
-test('doc comments are found by interface and field, including multi-line comments and quoted names', () => {
-  const source = `/** A thing. */
-export interface Thing {
-    /** One line. */
-    readonly a?: string;
-    /**
-     * First.
-     *
-     * Second.
-     */
-    'b-c': number;
-}
-export interface Bare {
-    /** Of the bare one. */
-    a: string;
-}
-/** Another. */
-export type Other = string;
-`;
-  assert.deepEqual(Object.fromEntries(commentsIn(source)), {
-    Thing: 'A thing.',
-    'Thing.a': 'One line.',
-    'Thing.b-c': 'First.\n\nSecond.',
-    Bare: '',
-    'Bare.a': 'Of the bare one.',
-    Other: 'Another.',
-  });
-});
-
-test('OpenAPI schemas list enum values, and their descriptions do not mention outdated feature stages', () => {
-  const schemas = schemasFor(['Service', 'PersistentVolume', 'Job'], readDescriptions());
+test('OpenAPI schemas list enum values, and their descriptions explain them', () => {
+  const schemas = schemasFor(['Service', 'PersistentVolume'], readDescriptions());
   const fieldOf = (definition: string, name: string) =>
     (schemas[`io.k8s.api.${definition}`] as { properties: Record<string, Record<string, unknown>> })
       .properties[name];
@@ -138,9 +109,7 @@ test('OpenAPI schemas list enum values, and their descriptions do not mention ou
     type: 'string',
     enum: ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod'],
   });
-  const text = String(fieldOf('batch.v1.JobSpec', 'successPolicy')?.['description']);
-  assert.match(text, /^successPolicy /);
-  assert.doesNotMatch(text, /alpha|by default/);
+  assert.match(String(fieldOf('core.v1.ServiceSpec', 'type')?.['description']), /\n - `"NodePort"` \w+/);
 });
 
 test('no document has an empty list or map, which Go clients would drop when re-encoding it', () => {

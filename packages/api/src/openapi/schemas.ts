@@ -1,9 +1,15 @@
 import enums from '../generated/enums.json' with { type: 'json' };
+import table from '../generated/schema.json' with { type: 'json' };
 import { oncePer } from '@kubelab/component-base';
 import { type Definition, definitionOf, type Field } from '../schema/index.ts';
-import type { Descriptions } from './descriptions.ts';
 
 export type Json = Record<string, unknown>;
+
+/** Descriptions of definitions (`io.k8s.api.core.v1.Pod`) and their fields. */
+export interface Descriptions {
+  ofDefinition(id: string): string | undefined;
+  ofField(id: string, field: string): string | undefined;
+}
 
 const ENUMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = enums;
 
@@ -28,6 +34,11 @@ const NAMED_SCALARS: Readonly<Record<string, Json>> = {
     oneOf: [{ type: 'integer' }, { type: 'string' }],
   },
 };
+
+/** Returns the names of all built-in definitions, such as `io.k8s.api.core.v1.Pod`. */
+export function definitionIds(): string[] {
+  return [...Object.values(table).map(({ id }) => id), ...Object.keys(NAMED_SCALARS)];
+}
 
 /** The body of every patch. */
 export const PATCH_REF: Json = { $ref: `#/components/schemas/${META}.Patch` };

@@ -7,7 +7,7 @@
  */
 import type { Definition } from '../schema/index.ts';
 import type { ServedResource } from '../scheme.ts';
-import { type Descriptions, readDescriptions } from './descriptions.ts';
+import { readDescriptions } from './descriptions.ts';
 import { pathsFor } from './paths.ts';
 import { type RemoteDocument, withoutConflicts } from './remote.ts';
 import { type Json, reachableFrom, scalarSchemas, schemaOf } from './schemas.ts';
@@ -85,7 +85,7 @@ export function* writeDocument(
 ): Generator<void, Buffer[]> {
   const { pathsOf, schemaOf: pieceOf, join, remotePathsOf, remoteSchemaOf }: Form = FORMS[form];
   const known = kept[form];
-  const descriptions: Descriptions = readDescriptions();
+  const descriptions = readDescriptions();
   const paths: Buffer[] = [];
   for (const resource of served) {
     let piece = known.paths.get(resource);
