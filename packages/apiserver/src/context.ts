@@ -1,6 +1,5 @@
 import type { Clock, Logger, Random } from '@kubelab/component-base';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
-import type { ReleasedSettings } from './released-config.ts';
 
 /** The context that is passed to every part of a server. `F` is the type of the parsed flags that the part reads. */
 export interface Context<F> {
@@ -11,6 +10,4 @@ export interface Context<F> {
   readonly log: Logger;
   /** Aborted when the server stops. */
   readonly signal: AbortSignal;
-  /** Only set if the server was created from a configuration object instead of flags. */
-  readonly released?: ReleasedSettings | undefined;
 }

@@ -1,5 +1,4 @@
 import { type Clock, type Logger, must, type Random } from '@kubelab/component-base';
-import { harmless } from '@kubelab/component-base/errors';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { admitConnection } from './admission/connection.ts';
 import { AdmissionMetrics } from './admission/metrics.ts';
@@ -12,7 +11,6 @@ import { Backends } from './aggregation/backends.ts';
 import { createAudit } from './audit/create-audit.ts';
 import { createAuthenticator } from './authn/create-authenticator.ts';
 import { Impersonation } from './authn/impersonation.ts';
-import type { AuthorizerEntry } from './authz/configuration.ts';
 import { createAuthorizer } from './authz/create-authorizer.ts';
 import { escalationGuard } from './authz/escalation.ts';
 import { type Authorities, wantedAuthentication } from './bootstrap/authentication.ts';
@@ -20,6 +18,7 @@ import { wantedBasics, wantedServiceCidr } from './bootstrap/basics.ts';
 import { ensureAll } from './bootstrap/ensure.ts';
 import { advertiseAddress, MasterService } from './bootstrap/kubernetes-service.ts';
 import { wantedPolicy } from './bootstrap/policy.ts';
+import { type Configuration, readConfiguration } from './configuration.ts';
 import { CustomResources } from './custom-resources/controller.ts';
 import type { ApiServerFlags } from './flags.ts';
 import { createFlowController } from './flow-control/create-flow-controller.ts';
@@ -35,8 +34,6 @@ import { CertificateMetrics } from './registry/certificate-metrics.ts';
 import { createStorage, wrapStore } from './registry/create-storage.ts';
 import { dispatch } from './registry/dispatch.ts';
 import type { Registry } from './registry/registry.ts';
-import type { ReleasedAuthentication, ReleasedConfig, ReleasedSettings } from './released-config.ts';
-import { flagsOf } from './released-flags.ts';
 import { ServiceAllocator } from './services/allocator.ts';
 import { dialEndpoint, serviceEndpoint } from './services/dial-service.ts';
 import { PortRange } from './services/port-range.ts';
@@ -58,16 +55,17 @@ export interface ApiServerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** A signal that is aborted when the server stops. If it is omitted, the server creates its own signal, and `stop()` aborts it. */
-  readonly signal?: AbortSignal;
+  /** Aborted when the server stops. */
+  readonly signal: AbortSignal;
 }
 
 const CONVERSION_SECONDS_MAX = 30;
 
 /** Creates all parts of a server except its listeners. Each part depends only on earlier ones, and takes what it needs from `base`. */
-function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, released?: ReleasedSettings) {
+export function createParts(config: Configuration, deps: ApiServerDeps) {
+  const { flags } = config;
   const { clock, random } = deps;
-  const context = { ...deps, flags, released, features: new FeatureGates(flags['feature-gates']) };
+  const context = { ...deps, flags, features: new FeatureGates(flags['feature-gates']) };
   const state = new ServerState();
 
   // 1. Storage: the store, and one cache of all its objects.
@@ -77,7 +75,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
   // 2. Stages for every request: authentication, flow control and authorization.
   const { authenticator, tokens, authorities, joinParts } = createAuthenticator(base);
   const limiter = createFlowController(base);
-  const { authorizer, rbac, useAuthorizers } = createAuthorizer(base);
+  const { authorizer, rbac, useAuthorizers } = createAuthorizer(config.authorizers, base);
   const impersonation = new Impersonation(authorizer, {
     isConstrained: features.enabled('ConstrainedImpersonation'),
   });
@@ -92,7 +90,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
   // 4. Stages for writes: admission, field-level authorization, and the allocation of IPs and ports.
   const admissionMetrics = new AdmissionMetrics();
   const admission = new Admission([
-    ...admissionPlugins({ ...base, authorizer, webhooks, admissionMetrics }),
+    ...admissionPlugins(config.admission, { ...base, authorizer, webhooks, admissionMetrics }),
     policyTypeChecking(base),
   ]);
   const guards = [
@@ -136,7 +134,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
   const metrics = createMetrics({ ...base, limiter, admissionMetrics, authenticator });
   metrics.append(registry.certificates);
   const routes = nonResourceRoutes({ ...base, address, state, metrics, limiter, tokens, aggregator });
-  const audit = createAudit(base);
+  const audit = config.audit && createAudit(config.audit, base);
   const ring = flags.tracing ? new TraceRing(clock.now().toString(36)) : undefined;
   if (ring !== undefined) routes.push(traceRoute(ring, authorizer, clock));
 
@@ -191,13 +189,16 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
   };
 }
 
-type Parts = ReturnType<typeof createParts>;
+export type Parts = ReturnType<typeof createParts>;
 
-/**
- * The `deps` objects whose store `create` has wrapped with `wrapStore`. The constructor checks this set, because a server with an unwrapped
- * store would ignore its encryption flags.
- */
-const wrapped = new WeakSet<ApiServerDeps>();
+/** Creates the parts from flags, including the optional parts that the flags enable. */
+export async function loadParts(flags: ApiServerFlags, deps: ApiServerDeps): Promise<Parts> {
+  const features = new FeatureGates(flags['feature-gates']);
+  const store = await wrapStore(deps.store, { ...deps, flags, features });
+  const parts = createParts(readConfiguration(flags), { ...deps, store });
+  await parts.joinParts();
+  return parts;
+}
 
 /** An API server that does not listen on any port. Listeners and tests send their requests to `pipeline`. */
 export class ApiServer {
@@ -208,45 +209,19 @@ export class ApiServer {
   /** The address at which other components reach this server. */
   readonly address: string;
   readonly #parts: Parts;
-  /** Resolves when the optional authenticators are loaded. */
-  readonly #joined: Promise<void>;
-  readonly #stopper = new AbortController();
 
-  /** Takes a configuration object, as earlier releases did. To create a server from flags, use `create`, which also sets up encryption. */
-  constructor(config: ReleasedConfig | ApiServerFlags, given: ApiServerDeps) {
-    const deps = { ...given, signal: given.signal ?? this.#stopper.signal };
-    const isFlags = 'secure-port' in config;
-    if (isFlags && !wrapped.has(given)) throw new Error('use ApiServer.create to create a server from flags');
-    const { flags, removeFiles } = isFlags ? { flags: config, removeFiles: undefined } : flagsOf(config);
-    const released = isFlags ? undefined : { ...config, jwtIssuers: config.security?.jwtIssuers ?? [] };
-    try {
-      this.#parts = createParts(flags, deps, released);
-    } catch (error) {
-      removeFiles?.();
-      throw error;
-    }
-    this.#joined = this.#parts.joinParts().finally(removeFiles);
-    this.#joined.catch(harmless('load() reports the error'));
-    ({
-      pipeline: this.pipeline,
-      objects: this.objects,
-      lookup: this.lookup,
-      kubelets: this.kubelets,
-      address: this.address,
-    } = this.#parts);
+  protected constructor(parts: Parts) {
+    this.#parts = parts;
+    this.pipeline = parts.pipeline;
+    this.objects = parts.objects;
+    this.lookup = parts.lookup;
+    this.kubelets = parts.kubelets;
+    this.address = parts.address;
   }
 
-  /**
-   * Creates a server from flags: reads the files that they reference, and loads the optional parts that they enable. Rejects if a flag or a
-   * file is invalid.
-   */
-  static async create(flags: ApiServerFlags, given: Required<ApiServerDeps>): Promise<ApiServer> {
-    const features = new FeatureGates(flags['feature-gates']);
-    const deps = { ...given, store: await wrapStore(given.store, { ...given, flags, features }) };
-    wrapped.add(deps);
-    const server = new ApiServer(flags, deps);
-    await server.#joined;
-    return server;
+  /** Rejects if a flag, or a file that a flag refers to, is invalid. */
+  static async create(flags: ApiServerFlags, deps: ApiServerDeps): Promise<ApiServer> {
+    return new ApiServer(await loadParts(flags, deps));
   }
 
   /** The CAs whose client certificates the listeners accept. */
@@ -260,24 +235,8 @@ export class ApiServer {
     return this.#parts.state.isStopping;
   }
 
-  /** @deprecated A server created from flags reloads `--authentication-config` automatically. */
-  readonly useAuthentication = ({ jwtIssuers, anonymous }: ReleasedAuthentication): void => {
-    const { released, authenticator } = this.#parts;
-    if (released === undefined)
-      throw new Error(
-        'useAuthentication is not supported: a server created from flags reloads --authentication-config itself',
-      );
-    released.useIssuers?.(jwtIssuers);
-    released.jwtIssuers = jwtIssuers;
-    authenticator.anonymous = anonymous;
-  };
-  /** @deprecated A server created from flags reloads `--authorization-config` automatically. */
-  readonly useAuthorizers = (entries: readonly AuthorizerEntry[]): void =>
-    this.#parts.useAuthorizers(entries);
-
   /** Loads the cache, after which the server can serve requests. */
   async load(): Promise<void> {
-    await this.#joined;
     await this.objects.cache.start();
     if (this.objects.cache.isLoaded) this.#parts.state.done.add('cache');
   }
@@ -319,7 +278,6 @@ export class ApiServer {
 
   async stop(): Promise<void> {
     const { objects, masterService, workers, webhooks, audit } = this.#parts;
-    this.#stopper.abort();
     for (const worker of workers) worker.stop();
     webhooks.close();
     objects.cache.closeWatchers();

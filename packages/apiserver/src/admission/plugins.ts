@@ -44,7 +44,7 @@ import { podTolerationRestriction } from './pod-toleration-restriction.ts';
 import { podNodeSelector } from './pod-node-selector.ts';
 import { podTopologyLabels } from './pod-topology-labels.ts';
 import { priorityAdmission } from './priority.ts';
-import { type AdmissionConfiguration, readAdmissionConfiguration } from './read-configuration.ts';
+import type { AdmissionConfiguration } from './read-configuration.ts';
 import { resourceQuotaAdmission } from './resource-quota.ts';
 import { runtimeClassAdmission } from './runtime-class.ts';
 import { serviceAccountAdmission } from './service-account.ts';
@@ -142,13 +142,14 @@ export const PLUGINS: readonly Entry[] = [
 ];
 
 /** Returns the enabled plugins. Throws if a plugin name is unknown, or is both enabled and disabled. */
-export function admissionPlugins(given: Omit<AdmissionDeps, 'kinds' | 'upToDate'>): AdmissionPlugin[] {
+export function admissionPlugins(
+  configuration: AdmissionConfiguration,
+  given: Omit<AdmissionDeps, 'kinds' | 'upToDate'>,
+): AdmissionPlugin[] {
   const { flags, objects, served } = given;
   const deps: PluginDeps = {
     ...given,
-    configuration:
-      given.released?.admissionConfiguration ??
-      readAdmissionConfiguration(flags['admission-control-config-file']),
+    configuration,
     upToDate: () => objects.upToDate(),
     createNamespace: (name) => ensureAll(objects, [wantedNamespace(name)]),
     kinds: () => served.all,

@@ -2,17 +2,20 @@ import { remoteOfFile } from '../authn/json-client.ts';
 import type { Context } from '../context.ts';
 import { ofFlag, readText } from '../flag-files.ts';
 import type { ApiServerFlags } from '../flags.ts';
-import type { GivenAudit } from '../released-config.ts';
 import { Audit } from './audit.ts';
-import { LogFile } from './log-file.ts';
+import { LogFile, type LogFileOptions } from './log-file.ts';
 import { AuditPolicy } from './policy.ts';
-import { AuditWebhook } from './webhook.ts';
+import { AuditWebhook, type AuditWebhookOptions } from './webhook.ts';
 
-/** Creates an audit log that writes to a file, a webhook, or both. Returns undefined if there is no policy or no destination. */
-export function createAudit(context: Context<ApiServerFlags>): Audit | undefined {
-  const { flags, clock, released } = context;
-  const { policy, file, webhook } = released?.security?.audit ?? auditOf(flags) ?? {};
-  if (policy === undefined) return undefined;
+export interface AuditOptions {
+  readonly policy: AuditPolicy;
+  readonly file?: LogFileOptions | undefined;
+  readonly webhook?: AuditWebhookOptions | undefined;
+}
+
+/** Creates an audit log that writes to a file, a webhook, or both. */
+export function createAudit({ policy, file, webhook }: AuditOptions, context: Context<unknown>): Audit {
+  const { clock } = context;
   const sinks = [
     ...(webhook ? [new AuditWebhook(webhook, context)] : []),
     ...(file ? [new LogFile(file, clock)] : []),
@@ -20,7 +23,8 @@ export function createAudit(context: Context<ApiServerFlags>): Audit | undefined
   return new Audit({ policy, sinks, clock });
 }
 
-function auditOf(flags: ApiServerFlags): GivenAudit | undefined {
+/** Returns undefined if there is no policy or no destination. */
+export function readAuditOptions(flags: ApiServerFlags): AuditOptions | undefined {
   const policyPath = flags['audit-policy-file'];
   const path = flags['audit-log-path'];
   const kubeconfig = flags['audit-webhook-config-file'];

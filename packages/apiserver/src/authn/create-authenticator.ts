@@ -17,9 +17,7 @@ export function createAuthenticator(context: Context<ApiServerFlags> & Storage) 
   const tokens = new ServiceAccountTokens({ ...context, issuers, signingKey, publicKeys });
 
   const authenticator = new Authenticator(audiences, clock);
-  authenticator.anonymous = context.released?.security?.anonymous ?? {
-    enabled: flags['anonymous-auth'] ?? true,
-  };
+  authenticator.anonymous = { enabled: flags['anonymous-auth'] ?? true };
   authenticator.tokens.push(tokens, new LegacyServiceAccountTokens({ ...context, publicKeys, audiences }));
   const joinParts = async () => {
     for (const part of PARTS) await part.joinAuthenticator?.(authenticator, context);

@@ -4,7 +4,7 @@ import { UsageError } from '@kubelab/component-base';
 import { remoteOfFile } from '../authn/json-client.ts';
 import type { Context } from '../context.ts';
 import { reviewVersionOf } from '../core/review-version.ts';
-import { followFile, ofFlag, readIfGiven, readText } from '../flag-files.ts';
+import { followFile, readIfGiven, readText } from '../flag-files.ts';
 import type { ApiServerFlags } from '../flags.ts';
 import type { Storage } from '../registry/create-storage.ts';
 import type { Lookup } from '../registry/lookup.ts';
@@ -21,12 +21,13 @@ const PROBES = new Set(['/healthz', '/livez', '/readyz']);
 const PUBLIC_ROLE = 'system:public-info-viewer';
 
 /** Creates the chain of configured authorizers. The chain is replaced when the `--authorization-config` file changes. */
-export function createAuthorizer(context: Context<ApiServerFlags> & Storage) {
+export function createAuthorizer(
+  entries: readonly AuthorizerEntry[],
+  context: Context<ApiServerFlags> & Storage,
+) {
   const { flags, lookup, objects } = context;
   const rbac = new Rbac(lookup, { aggregates: !flags.envtest });
   const node = new NodeAuthorizer(lookup);
-  const entries =
-    context.released?.security?.authorizers ?? ofFlag('authorization-mode', () => entriesOf(flags));
   const abacPolicy = readIfGiven(flags['authorization-policy-file'])?.toString();
   const authorizerOf = (entry: AuthorizerEntry): Authorizer => {
     switch (entry.type) {
@@ -48,7 +49,7 @@ export function createAuthorizer(context: Context<ApiServerFlags> & Storage) {
   const useAuthorizers = (list: readonly AuthorizerEntry[]) => authorizer.use(list.map(authorizerOf));
   const path = flags['authorization-config'];
   if (path !== undefined) {
-    const apply = () => useAuthorizers(entriesOf(flags));
+    const apply = () => useAuthorizers(readAuthorizers(flags));
     followFile({ path, what: 'authorization configuration', apply }, context);
   }
   return { authorizer, rbac, useAuthorizers };
@@ -68,7 +69,7 @@ function withEarlyProbes(rbac: Rbac, lookup: Lookup): Authorizer {
   };
 }
 
-function entriesOf(flags: ApiServerFlags): AuthorizerEntry[] {
+export function readAuthorizers(flags: ApiServerFlags): AuthorizerEntry[] {
   const file = flags['authorization-config'];
   if (file !== undefined) return authorizersOf(readText(file), readFileSync);
   return modesOf(flags['authorization-mode']).map((type): AuthorizerEntry => {

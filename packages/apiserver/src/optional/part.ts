@@ -1,7 +1,7 @@
 import type { Pod, Volume } from '@kubelab/api';
 import type { FlagSpecs } from '@kubelab/component-base';
 import type { AdmissionPlugin } from '../admission/plugin.ts';
-import type { Authenticator } from '../authn/authenticator.ts';
+import type { Authenticator, TokenAuthenticator } from '../authn/authenticator.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { Context } from '../context.ts';
 import type { Lookup } from '../registry/lookup.ts';
@@ -20,6 +20,8 @@ export interface OptionalPart<F = object> {
     authenticator: Authenticator,
     context: Context<F> & { readonly lookup: Lookup },
   ): Promise<void>;
+  /** Creates an authenticator for ID tokens, whose issuers the caller sets instead of flags. */
+  createIssuers?(context: Context<F>): Promise<Issuers>;
   /** Returns an admission plugin that checks whether the user may make a write. No flag can disable this plugin. */
   guard?(context: Context<F> & { readonly lookup: Lookup; readonly authorizer: Authorizer }): AdmissionPlugin;
   /** An API group that is only served if the admission plugin from `guard` is installed. */
@@ -29,4 +31,9 @@ export interface OptionalPart<F = object> {
    * an Error if an object that decides this is missing.
    */
   needsToken?(volume: Volume, pod: Pod, audience: string, lookup: Lookup): Promise<boolean>;
+}
+
+export interface Issuers extends TokenAuthenticator {
+  /** Replaces the issuers, which have the format of `jwt` in an AuthenticationConfiguration. */
+  use(issuers: readonly object[]): void;
 }

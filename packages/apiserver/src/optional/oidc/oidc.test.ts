@@ -1,50 +1,12 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { createServer, type Server } from 'node:https';
-import type { AddressInfo } from 'node:net';
-import { test, type TestContext } from 'node:test';
+import { test } from 'node:test';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
-import { createAuthority, issueCertificate } from '@kubelab/pki';
-import { exportJWK, generateKeyPair, SignJWT } from 'jose';
+import { generateKeyPair, SignJWT } from 'jose';
 import { fileWith } from '../../testing/files.ts';
 import { Harness, whoIs } from '../../testing/harness.ts';
+import { startIssuer } from '../../testing/issuer.ts';
 import { authenticationOf } from './jwt-config.ts';
-
-/** An OpenID Connect issuer on loopback. */
-async function startIssuer(t: TestContext) {
-  const ca = await createAuthority('issuer', Date.now());
-  const pair = await issueCertificate(
-    ca,
-    { commonName: 'x', usages: ['server'], ipAddresses: ['127.0.0.1'] },
-    Date.now(),
-  );
-  const keys = await generateKeyPair('ES256');
-  const spare = await exportJWK((await generateKeyPair('ES256')).publicKey);
-  const server: Server = createServer(pair, (request, response) => {
-    void (async () => {
-      const found =
-        request.url === '/keys'
-          ? { keys: [spare, { ...(await exportJWK(keys.publicKey)), kid: 'k' }] }
-          : { issuer: url, jwks_uri: `${url}/keys` };
-      response.end(JSON.stringify(found));
-    })();
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  t.after(() => {
-    server.closeAllConnections();
-    server.close();
-  });
-  const sign = (claims: object, key = keys.privateKey, audience = 'lab', life = '1h') =>
-    new SignJWT({ ...claims })
-      .setProtectedHeader({ alg: 'ES256', kid: 'k' })
-      .setIssuer(url)
-      .setAudience(audience)
-      .setIssuedAt()
-      .setExpirationTime(life)
-      .sign(key);
-  return { url, ca: ca.cert, sign, key: keys.privateKey };
-}
 
 test('S1 a valid OIDC ID token is mapped to a user by its claims, and an invalid or expired one gets 401', async (t) => {
   const { url, ca, sign, key } = await startIssuer(t);

@@ -4,7 +4,6 @@
  */
 import type { OptionalPart } from '../part.ts';
 import { FLAGS, type OidcFlags } from './flags.ts';
-import type { JwtIssuer } from './jwt-issuer.ts';
 
 /** The other OIDC flags only take effect if one of these is set. */
 const SWITCHES = ['authentication-config', 'oidc-issuer-url', 'oidc-client-id', 'oidc-ca-file'] as const;
@@ -12,15 +11,9 @@ const SWITCHES = ['authentication-config', 'oidc-issuer-url', 'oidc-client-id', 
 export const oidc: OptionalPart<OidcFlags> = {
   flags: FLAGS,
   async joinAuthenticator(authenticator, context) {
-    const { released } = context;
-    if (released !== undefined) {
-      const issuers = new (await import('./oidc.ts')).OidcIssuers(context);
-      released.useIssuers = (list) => issuers.use(list as readonly JwtIssuer[]);
-      released.useIssuers(released.jwtIssuers);
-      authenticator.tokens.push(issuers);
-    }
     if (SWITCHES.every((name) => context.flags[name] === undefined)) return;
     const { addIssuers } = await import('./add-issuers.ts');
     addIssuers(authenticator, context);
   },
+  createIssuers: async (context) => new (await import('./oidc.ts')).OidcIssuers(context),
 };

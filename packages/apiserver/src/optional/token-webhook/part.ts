@@ -21,13 +21,12 @@ const FLAGS = {
 
 export const tokenWebhook: OptionalPart<Flags<typeof FLAGS>> = {
   flags: FLAGS,
-  async joinAuthenticator(authenticator, { flags, clock, log, released }) {
-    const given = released?.security?.tokenWebhook;
-    const kubeconfig = given?.remote ?? flags['authentication-token-webhook-config-file'];
+  async joinAuthenticator(authenticator, { flags, clock, log }) {
+    const kubeconfig = flags['authentication-token-webhook-config-file'];
     if (kubeconfig === undefined) return;
     const { TokenWebhook } = await import('./token-webhook.ts');
     const ttlMs = flags['authentication-token-webhook-cache-ttl'];
     const version = reviewVersionOf(flags['authentication-token-webhook-version']);
-    authenticator.tokens.push(new TokenWebhook(kubeconfig, { ttlMs, version, ...given, clock, log }));
+    authenticator.tokens.push(new TokenWebhook(kubeconfig, { ttlMs, version, clock, log }));
   },
 };

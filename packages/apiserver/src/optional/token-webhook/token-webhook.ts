@@ -2,7 +2,7 @@ import type { TokenReview } from '@kubelab/api';
 import type { Clock, Logger } from '@kubelab/component-base';
 import { hash } from 'node:crypto';
 import type { FoundToken, TokenAuthenticator } from '../../authn/authenticator.ts';
-import { JsonClient, type Remote, remoteOfFile } from '../../authn/json-client.ts';
+import { JsonClient, remoteOfFile } from '../../authn/json-client.ts';
 import type { ReviewVersion } from '../../core/review-version.ts';
 import { ofFlag } from '../../flag-files.ts';
 
@@ -26,11 +26,9 @@ export class TokenWebhook implements TokenAuthenticator {
     { readonly untilMs: number; readonly answer: FoundToken | undefined }
   >();
 
-  constructor(kubeconfig: string | Remote, options: TokenWebhookOptions) {
+  constructor(kubeconfig: string, options: TokenWebhookOptions) {
     this.#client = new JsonClient(
-      typeof kubeconfig === 'string'
-        ? ofFlag('authentication-token-webhook-config-file', () => remoteOfFile(kubeconfig))
-        : kubeconfig,
+      ofFlag('authentication-token-webhook-config-file', () => remoteOfFile(kubeconfig)),
     );
     this.#options = options;
   }

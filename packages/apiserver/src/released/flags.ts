@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseFlags } from '@kubelab/component-base';
 import { removeTreeSync } from '@kubelab/component-base/remove-tree';
-import { type ApiServerFlags, FLAGS } from './flags.ts';
-import type { Pem, ReleasedConfig } from './released-config.ts';
+import type { Remote } from '../authn/json-client.ts';
+import { type ApiServerFlags, FLAGS } from '../flags.ts';
+import type { Pem, ReleasedConfig } from './config.ts';
 
 /**
  * Converts the configuration object to flags. Flags take file paths, so keys and certificates are written to a private folder. Call
@@ -17,6 +18,7 @@ export function flagsOf(config: ReleasedConfig): {
 } {
   const { security, kubelet, frontProxy, admissionPlugins } = config;
   const header = security?.requestHeader;
+  const webhook = security?.tokenWebhook;
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-apiserver-'));
   let count = 0;
   const file = (content: Pem): string | undefined => {
@@ -53,6 +55,9 @@ export function flagsOf(config: ReleasedConfig): {
     'enable-admission-plugins': admissionPlugins?.enabled,
     'disable-admission-plugins': admissionPlugins?.disabled,
     'enable-bootstrap-token-auth': security?.bootstrapTokens ?? false,
+    'authentication-token-webhook-config-file': webhook && file(kubeconfigOf(webhook.remote)),
+    'authentication-token-webhook-cache-ttl': webhook?.ttlMs,
+    'authentication-token-webhook-version': webhook?.version,
     'authorization-policy-file': file(security?.abacPolicy),
     'max-requests-inflight': security?.requestsMax,
     'max-mutating-requests-inflight': security && 0,
@@ -71,4 +76,29 @@ export function flagsOf(config: ReleasedConfig): {
     flags: { ...parseFlags(FLAGS, { argv: required }), ...set },
     removeFiles: () => removeTreeSync(folder),
   };
+}
+
+function kubeconfigOf(remote: Remote): string {
+  const data = (pem: Pem) => pem && Buffer.from(pem).toString('base64');
+  const [username, password] = remote.auth?.split(/:(.*)/s) ?? [];
+  const cluster = {
+    server: remote.url,
+    'certificate-authority-data': data(remote.ca),
+    'tls-server-name': remote.serverName,
+    'insecure-skip-tls-verify': remote.skipsVerification,
+  };
+  const user = {
+    'client-certificate-data': data(remote.cert),
+    'client-key-data': data(remote.key),
+    token: remote.token,
+    username,
+    password,
+  };
+  const name = 'webhook';
+  return JSON.stringify({
+    clusters: [{ name, cluster }],
+    users: [{ name, user }],
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    'current-context': name,
+  });
 }

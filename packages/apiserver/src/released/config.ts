@@ -2,23 +2,15 @@
  * The configuration object that `new ApiServer(config, deps)` takes, with file contents and parsed settings instead of flags. It is
  * translated into flags. Fields that were added after the first release are optional.
  */
-import type { AdmissionConfiguration } from './admission/read-configuration.ts';
-import type { Authenticator } from './authn/authenticator.ts';
-import type { AuthorizerEntry } from './authz/configuration.ts';
-import type { LogFileOptions } from './audit/log-file.ts';
-import type { AuditPolicy } from './audit/policy.ts';
-import type { AuditWebhookOptions } from './audit/webhook.ts';
-import type { Remote } from './authn/json-client.ts';
-import type { ReviewVersion } from './core/review-version.ts';
-import type { KubeletAddress } from './kubelet/locate.ts';
+import type { AdmissionConfiguration } from '../admission/read-configuration.ts';
+import type { Authenticator } from '../authn/authenticator.ts';
+import type { AuthorizerEntry } from '../authz/configuration.ts';
+import type { AuditOptions } from '../audit/create-audit.ts';
+import type { Remote } from '../authn/json-client.ts';
+import type { ReviewVersion } from '../core/review-version.ts';
+import type { KubeletAddress } from '../kubelet/locate.ts';
 
 export type Pem = string | Buffer | undefined;
-
-export interface GivenAudit {
-  readonly policy: AuditPolicy;
-  readonly file?: LogFileOptions | undefined;
-  readonly webhook?: AuditWebhookOptions | undefined;
-}
 
 export interface ReleasedAuthentication {
   readonly jwtIssuers: readonly object[];
@@ -63,7 +55,7 @@ export interface ReleasedConfig {
       | undefined;
     readonly authorizers: readonly AuthorizerEntry[];
     readonly abacPolicy: string | undefined;
-    readonly audit: GivenAudit | undefined;
+    readonly audit: AuditOptions | undefined;
     readonly requestsMax: number;
   };
   readonly runtimeConfig?: readonly string[];
@@ -74,11 +66,4 @@ export interface ReleasedConfig {
   readonly frontProxyCa?: string | undefined;
   readonly clientCa?: string | undefined;
   readonly flags?: Readonly<Record<string, string>>;
-}
-
-/** Settings that have no equivalent flag. The server's parts read them from their context. */
-export interface ReleasedSettings extends Pick<ReleasedConfig, 'security' | 'admissionConfiguration'> {
-  /** The JWT issuers in use. The optional `oidc` part sets `useIssuers` once it has loaded. */
-  jwtIssuers: readonly object[];
-  useIssuers?: (issuers: readonly object[]) => void;
 }
