@@ -3,6 +3,39 @@
  * those in one layer are independent of each other.
  */
 export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = {
+  apiserver: [
+    // Helpers
+    ['core', 'context.ts', 'parse-yaml.ts'],
+    ['flag-files.ts', 'metrics.ts', 'outbound'],
+    // Data
+    ['store', 'versions'],
+    ['cache', 'unimplemented'],
+    ['request'],
+    ['respond', 'trace'],
+    ['objects'],
+    // Extension points. The flags include those of the optional parts.
+    ['contracts'],
+    ['optional'],
+    ['flags.ts', 'other-flags.ts'],
+    // Resources
+    ['custom-resources', 'registry'],
+    ['kubelet'],
+    ['metrics-api', 'proxy'],
+    ['aggregation', 'services'],
+    // Stages of a request
+    ['authn', 'authz', 'flow-control'],
+    ['admission', 'audit'],
+    // Special endpoints
+    ['non-resource', 'subresources', 'virtual'],
+    // The program
+    ['bootstrap', 'configuration.ts', 'create-storage.ts', 'pipeline.ts'],
+    ['server.ts', 'serving-tls.ts'],
+    ['http'],
+    ['grpc'],
+    ['member.ts'],
+    ['main.ts', 'released'],
+    ['index.ts'],
+  ],
   cli: [
     ['core', 'disk-errors.ts', 'reporter.ts', 'suggestions.ts', 'kubelab-version.ts', 'this-command.ts'],
     ['archive-file.ts', 'output.ts', 'write-user-file.ts', 'user-folders.ts', 'yaml-file.ts'],

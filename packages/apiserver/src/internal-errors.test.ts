@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ConfigMap, Service } from '@kubelab/api';
 import { AssertionError } from '@kubelab/component-base';
 import { takeInternalErrors } from '@kubelab/component-base/testing';
-import { served } from './registry/lookup.ts';
+import { served } from './objects/lookup.ts';
 import { Harness } from './testing/harness.ts';
 import { MemoryStore } from './testing/memory-store.ts';
 

@@ -9,33 +9,38 @@ import {
   type Random,
   reportInternalError,
 } from '@kubelab/component-base';
-import type { Audit, AuditedResponse, AuditRecord } from './audit/audit.ts';
 import type { Aggregator } from './aggregation/aggregator.ts';
-import type { Authenticator } from './authn/authenticator.ts';
+import type { Audit, AuditedResponse, AuditRecord } from './audit/audit.ts';
 import type { Impersonation } from './authn/impersonation.ts';
-import { type AccessRequest, type Authorizer, accessRequestOf, forbiddenError } from './authz/authorizer.ts';
 import { NotFreshError } from './cache/freshness.ts';
+import type { Authenticator } from './contracts/authenticator.ts';
+import {
+  type AccessRequest,
+  type Authorizer,
+  accessRequestOf,
+  forbiddenError,
+} from './contracts/authorizer.ts';
 import { acceptedClauses, acceptedTypes, negotiate, type Negotiated } from './core/media-type.ts';
-import type { ApiRequest, ApiResponse, BodyResponse, Outcome } from './core/messages.ts';
-import { isLongRunning, type RequestInfo, requestInfo } from './core/request-info.ts';
 import { removedVersionHint } from './core/removed-versions.ts';
+import { isLongRunning, type RequestInfo, requestInfo } from './core/request-info.ts';
 import type { User } from './core/user.ts';
 import type { FlowController } from './flow-control/flow-controller.ts';
-import type { Served } from './custom-resources/served.ts';
-import { outcomeAs } from './custom-resources/views.ts';
 import type { Refusal, Upgraded } from './kubelet/client.ts';
 import type { RequestMetrics } from './metrics.ts';
 import type { nonResourceHandler } from './non-resource/handler.ts';
+import type { Served } from './objects/served.ts';
+import { outcomeAs } from './objects/views.ts';
 import type { Call } from './registry/call.ts';
 import type { Handler } from './registry/dispatch.ts';
+import type { ApiRequest, ApiResponse, BodyResponse, Outcome } from './request/messages.ts';
 import { errorBody } from './respond/body.ts';
 import { respond } from './respond/outcome.ts';
+import { prettyIfWanted } from './respond/pretty.ts';
 import { asProtobuf } from './respond/protobuf.ts';
 import { yamlIfWanted } from './respond/yaml.ts';
-import { prettyIfWanted } from './respond/pretty.ts';
 import { StoreError } from './store/store.ts';
-import type { TraceRing } from './trace/ring.ts';
 import { isTraced, RequestTracer } from './trace/request-tracer.ts';
+import type { TraceRing } from './trace/ring.ts';
 
 export interface PipelineDeps {
   readonly authenticator: Authenticator;

@@ -3,9 +3,9 @@ import { after, before, test } from 'node:test';
 import type { KubeObject } from '@kubelab/api';
 import { encodeProtobuf, objectOfProtobuf, protobufBody } from '@kubelab/api/server';
 import { eventually } from '@kubelab/component-base/testing';
-import type { ApiResponse } from './core/messages.ts';
-import { Harness } from './testing/harness.ts';
 import { wholeBody } from './core/large-body.ts';
+import type { ApiResponse } from './request/messages.ts';
+import { Harness } from './testing/harness.ts';
 
 const TYPE = 'application/vnd.kubernetes.protobuf';
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';

@@ -2,10 +2,8 @@ import { type Clock, type Logger, must, type Random } from '@kubelab/component-b
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { admitConnection } from './admission/connection.ts';
 import { AdmissionMetrics } from './admission/metrics.ts';
-import { Admission } from './admission/plugin.ts';
 import { admissionPlugins } from './admission/plugins.ts';
 import { policyTypeChecking } from './admission/policies/type-check.ts';
-import { WebhookClient } from './admission/webhooks/client.ts';
 import { Aggregator } from './aggregation/aggregator.ts';
 import { Backends } from './aggregation/backends.ts';
 import { createAudit } from './audit/create-audit.ts';
@@ -14,11 +12,13 @@ import { Impersonation } from './authn/impersonation.ts';
 import { createAuthorizer } from './authz/create-authorizer.ts';
 import { escalationGuard } from './authz/escalation.ts';
 import { type Authorities, wantedAuthentication } from './bootstrap/authentication.ts';
-import { wantedBasics, wantedServiceCidr } from './bootstrap/basics.ts';
+import { wantedBasics, wantedNamespace, wantedServiceCidr } from './bootstrap/basics.ts';
 import { ensureAll } from './bootstrap/ensure.ts';
 import { advertiseAddress, MasterService } from './bootstrap/kubernetes-service.ts';
 import { wantedPolicy } from './bootstrap/policy.ts';
 import { type Configuration, readConfiguration } from './configuration.ts';
+import { Admission } from './contracts/admission.ts';
+import { createStorage, wrapStore } from './create-storage.ts';
 import { CustomResources } from './custom-resources/controller.ts';
 import type { ApiServerFlags } from './flags.ts';
 import { createFlowController } from './flow-control/create-flow-controller.ts';
@@ -27,11 +27,13 @@ import { createMetrics } from './non-resource/create-metrics.ts';
 import { nonResourceHandler } from './non-resource/handler.ts';
 import { ServerState } from './non-resource/health-checks.ts';
 import { nonResourceRoutes } from './non-resource/routes.ts';
+import { traceRoute } from './non-resource/trace.ts';
 import { PARTS } from './optional/parts.ts';
+import { type DialService, ServiceAgent } from './outbound/service-agent.ts';
+import { WebhookClient } from './outbound/webhook-client.ts';
 import { Pipeline } from './pipeline.ts';
 import { podDialer } from './proxy/dial-pod.ts';
 import { CertificateMetrics } from './registry/certificate-metrics.ts';
-import { createStorage, wrapStore } from './registry/create-storage.ts';
 import { dispatch } from './registry/dispatch.ts';
 import type { Registry } from './registry/registry.ts';
 import { ServiceAllocator } from './services/allocator.ts';
@@ -39,13 +41,11 @@ import { dialEndpoint, serviceEndpoint } from './services/dial-service.ts';
 import { PortRange } from './services/port-range.ts';
 import { repairClaims } from './services/repair-claims.ts';
 import { IpAddressRepair } from './services/repair-ip-addresses.ts';
-import { type DialService, ServiceAgent } from './services/service-agent.ts';
 import { ServiceRanges } from './services/service-ranges.ts';
 import { Compactor } from './store/compactor.ts';
 import type { Store } from './store/store.ts';
 import { subresourceHandlers } from './subresources/index.ts';
 import { TraceRing } from './trace/ring.ts';
-import { traceRoute } from './trace/route.ts';
 import { GapWarnings } from './unimplemented/warnings.ts';
 import { componentStatusHandlers } from './virtual/component-statuses.ts';
 import { reviewHandlers } from './virtual/reviews.ts';
@@ -89,8 +89,15 @@ export function createParts(config: Configuration, deps: ApiServerDeps) {
 
   // 4. Stages for writes: admission, field-level authorization, and the allocation of IPs and ports.
   const admissionMetrics = new AdmissionMetrics();
+  const createNamespace = (name: string) => ensureAll(objects, [wantedNamespace(name)]);
   const admission = new Admission([
-    ...admissionPlugins(config.admission, { ...base, authorizer, webhooks, admissionMetrics }),
+    ...admissionPlugins(config.admission, {
+      ...base,
+      authorizer,
+      webhooks,
+      admissionMetrics,
+      createNamespace,
+    }),
     policyTypeChecking(base),
   ]);
   const guards = [

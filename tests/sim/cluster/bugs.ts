@@ -18,7 +18,7 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   },
   {
     name: 'address-taken-from-cache',
-    file: 'apiserver/src/registry/objects.ts',
+    file: 'apiserver/src/objects/objects.ts',
     from: '[storeKey, ...claims.map((claim) => claim.key)].map((absent)',
     to: '[storeKey].map((absent)',
   },

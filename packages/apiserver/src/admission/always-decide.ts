@@ -1,4 +1,4 @@
-import { type AdmissionPlugin, refused } from './plugin.ts';
+import { type AdmissionPlugin, refused } from '../contracts/admission.ts';
 
 /** Rejects everything, to test how clients handle that. */
 export const alwaysDeny: AdmissionPlugin = {

@@ -1,4 +1,4 @@
-import { type AdmissionPlugin, writtenPod } from './plugin.ts';
+import { type AdmissionPlugin, writtenPod } from '../contracts/admission.ts';
 
 /** Forces `imagePullPolicy: Always`, so that every pod needs credentials for a private image, even if the image is cached on the node. */
 export const alwaysPullImages: AdmissionPlugin = {

@@ -8,9 +8,9 @@ import {
 } from '@kubelab/api';
 import { certificateRequestOfPem } from '@kubelab/api/x509';
 import { type Clock, errorMessage, rfc3339 } from '@kubelab/component-base';
-import { type Authorizer, permission } from '../authz/authorizer.ts';
+import { type AdmissionPlugin, type Attributes, refused } from '../contracts/admission.ts';
+import { type Authorizer, permission } from '../contracts/authorizer.ts';
 import { changesOnlyOwners } from '../core/owner-changes.ts';
-import { type AdmissionPlugin, type Attributes, refused } from './plugin.ts';
 
 /** The signer of client certificates for the API server itself. */
 const CLIENT_SIGNER = 'kubernetes.io/kube-apiserver-client';

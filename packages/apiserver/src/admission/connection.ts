@@ -1,7 +1,7 @@
 import { type KubeObject, queryBoolean } from '@kubelab/api';
+import type { Admission, Attributes } from '../contracts/admission.ts';
 import type { Call } from '../registry/call.ts';
 import { attributesOf } from '../registry/create.ts';
-import type { Admission, Attributes } from './plugin.ts';
 
 const STREAMS = new Set(['stdin', 'stdout', 'stderr', 'tty']);
 

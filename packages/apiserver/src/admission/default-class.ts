@@ -1,5 +1,5 @@
 import type { KubeObject } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 export interface DefaultClassDeps {
   readonly lookup: Lookup;

@@ -1,6 +1,6 @@
 import { type PersistentVolumeClaim, StorageClass, wantsDefaultClass } from '@kubelab/api';
+import { type AdmissionPlugin, isCoreObject } from '../contracts/admission.ts';
 import { type DefaultClassDeps, defaultClassName } from './default-class.ts';
-import { type AdmissionPlugin, isCoreObject } from './plugin.ts';
 
 const IS_DEFAULT = [
   'storageclass.kubernetes.io/is-default-class',

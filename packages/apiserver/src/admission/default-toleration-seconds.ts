@@ -1,6 +1,6 @@
 import type { Toleration } from '@kubelab/api';
+import { type AdmissionPlugin, writtenPod } from '../contracts/admission.ts';
 import type { ApiServerFlags } from '../flags.ts';
-import { type AdmissionPlugin, writtenPod } from './plugin.ts';
 
 const NOT_READY = 'node.kubernetes.io/not-ready';
 const UNREACHABLE = 'node.kubernetes.io/unreachable';

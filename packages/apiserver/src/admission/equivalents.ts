@@ -2,7 +2,7 @@
 import type { KubeObject } from '@kubelab/api';
 import { applyDefaults, conformObject, type ServedResource } from '@kubelab/api/server';
 import { oncePer } from '@kubelab/component-base';
-import type { Attributes } from './plugin.ts';
+import type { Attributes } from '../contracts/admission.ts';
 
 /** Resources with the same storage prefix are versions of each other. */
 const byStoragePrefix = oncePer((kinds: readonly ServedResource[]) => {

@@ -1,6 +1,6 @@
 import { errors, type Event, withPaths } from '@kubelab/api';
 import type { Clock } from '@kubelab/component-base';
-import type { AdmissionPlugin, Attributes } from './plugin.ts';
+import type { AdmissionPlugin, Attributes } from '../contracts/admission.ts';
 
 /** For each type of limit, the key by which events are grouped. */
 const KEYS: Readonly<Record<string, (attributes: Attributes) => string>> = {

@@ -26,9 +26,9 @@ import {
   TIMESTAMP,
   type Variables,
 } from '@kubelab/cel';
-import type { Authorizer } from '../authz/authorizer.ts';
+import type { Attributes } from '../contracts/admission.ts';
+import type { Authorizer } from '../contracts/authorizer.ts';
 import { GROUP_AUTHENTICATED, serviceAccountGroups, serviceAccountUserName } from '../core/user.ts';
-import type { Attributes } from './plugin.ts';
 import { admissionRequest } from './request.ts';
 
 const struct = (name: string, fields: Readonly<Record<string, CelType>>) =>

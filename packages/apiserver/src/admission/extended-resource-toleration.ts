@@ -1,4 +1,4 @@
-import { type AdmissionPlugin, writtenPod } from './plugin.ts';
+import { type AdmissionPlugin, writtenPod } from '../contracts/admission.ts';
 
 /**
  * Adds a toleration for each extended resource that a pod requests, because nodes with such hardware are often tainted with the resource

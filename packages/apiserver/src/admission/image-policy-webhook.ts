@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import { type Clock, errorMessage } from '@kubelab/component-base';
-import { JsonClient, type Remote, remoteOf } from '../authn/json-client.ts';
-import { type AdmissionPlugin, type Attributes, isCore, refused } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, isCore, refused } from '../contracts/admission.ts';
+import { JsonClient, type Remote, remoteOf } from '../outbound/json-client.ts';
 
 export interface ImagePolicyConfig {
   readonly remote: Remote;

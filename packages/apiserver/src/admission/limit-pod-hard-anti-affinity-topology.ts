@@ -1,4 +1,4 @@
-import { type AdmissionPlugin, refused, writtenPod } from './plugin.ts';
+import { type AdmissionPlugin, refused, writtenPod } from '../contracts/admission.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 

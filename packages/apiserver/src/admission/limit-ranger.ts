@@ -12,8 +12,8 @@ import {
   quantityOfBytes,
   quantityOfMillis,
 } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, type Attributes, isCore, refused } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, isCore, refused } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 const ANNOTATION = 'kubernetes.io/limit-ranger';
 

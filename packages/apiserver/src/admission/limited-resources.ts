@@ -6,7 +6,7 @@ import {
   type ResourceQuota,
   type ScopedResourceSelectorRequirement,
 } from '@kubelab/api';
-import { type Attributes, refused } from './plugin.ts';
+import { type Attributes, refused } from '../contracts/admission.ts';
 
 export interface LimitedResource {
   readonly apiGroup?: string;

@@ -8,10 +8,10 @@ import {
   Namespace,
 } from '@kubelab/api';
 import { isEmptySelector, type ServedResource } from '@kubelab/api/server';
-import { hasOrAll } from '../authz/rules.ts';
-import type { Lookup } from '../registry/lookup.ts';
+import { hasOrAll } from '@kubelab/api/rbac';
+import { type Attributes, isCore } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import { equivalentsOf } from './equivalents.ts';
-import { type Attributes, isCore } from './plugin.ts';
 
 export type Rule = DeepReadonly<NamedRuleWithOperations>;
 

@@ -1,6 +1,6 @@
 import { metricsText } from '@kubelab/component-base';
+import type { Attributes } from '../contracts/admission.ts';
 import { Histogram } from '../core/histogram.ts';
-import type { Attributes } from './plugin.ts';
 import { PodSecurityMetrics } from './pod-security/metrics.ts';
 
 const BUCKETS_SECONDS = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];

@@ -1,6 +1,6 @@
 import { Namespace } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
-import type { AdmissionPlugin } from './plugin.ts';
+import type { AdmissionPlugin } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 /** Creates the namespace of a new object if it does not exist. */
 export function namespaceAutoProvision(deps: {

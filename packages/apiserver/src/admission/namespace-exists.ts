@@ -1,6 +1,6 @@
 import { errors, Namespace } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
-import type { AdmissionPlugin } from './plugin.ts';
+import type { AdmissionPlugin } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 /** Rejects every write in a namespace that does not exist, deletions included. */
 export function namespaceExists(lookup: Lookup): AdmissionPlugin {

@@ -1,7 +1,7 @@
 import { errors, Namespace } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
+import { type AdmissionPlugin, type Attributes, isCore, refused } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import { isReview } from './matching.ts';
-import { type AdmissionPlugin, type Attributes, isCore, refused } from './plugin.ts';
 
 /** Namespaces that the cluster needs, and that cannot be deleted. */
 const PROTECTED_NAMESPACES = new Set(['default', 'kube-system', 'kube-public']);

@@ -9,9 +9,9 @@ import {
 } from '@kubelab/api';
 import { certificateRequestOfPem } from '@kubelab/api/x509';
 import { errorMessage } from '@kubelab/component-base';
-import { type Authorizer, permission } from '../authz/authorizer.ts';
-import type { Lookup } from '../registry/lookup.ts';
-import { type Attributes, refused } from './plugin.ts';
+import { type Attributes, refused } from '../contracts/admission.ts';
+import { type Authorizer, permission } from '../contracts/authorizer.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 const KUBELET_SIGNERS = new Set([
   'kubernetes.io/kubelet-serving',

@@ -1,6 +1,6 @@
 import { isSidecar, type Pod, semanticEqual } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, refused } from './plugin.ts';
+import { type AdmissionPlugin, refused } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import { nodeOf, resizedPod } from './pod-resize-validator.ts';
 
 /** Rejects a pod update that needs a feature which the pod's node does not list in `status.declaredFeatures`. */

@@ -12,11 +12,11 @@ import {
 } from '@kubelab/api';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { apiReferenceOf } from '../authz/node.ts';
+import { type AdmissionPlugin, type Attributes, refused } from '../contracts/admission.ts';
 import { nodeOf } from '../core/user.ts';
-import type { Lookup } from '../registry/lookup.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import { nodeCertificateRequest, type NodeDeps, podCertificateRequest } from './node-certificates.ts';
 import { checkTokenAudience } from './node-token-audience.ts';
-import { type AdmissionPlugin, type Attributes, refused } from './plugin.ts';
 
 export interface NodeRestrictionDeps extends NodeDeps {
   readonly features: FeatureGates;

@@ -1,10 +1,10 @@
 import { aggregateMessages, type Pod, type Volume } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
-import { permission } from '../authz/authorizer.ts';
+import { type Attributes, refused } from '../contracts/admission.ts';
+import { permission } from '../contracts/authorizer.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import { PARTS } from '../optional/parts.ts';
-import type { Lookup } from '../registry/lookup.ts';
 import type { NodeDeps } from './node-certificates.ts';
-import { type Attributes, refused } from './plugin.ts';
 
 /**
  * Restricts the audience of a token that a kubelet requests for a pod. Audiences used by the pod's volumes or their CSI drivers are

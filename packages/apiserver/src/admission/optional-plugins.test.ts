@@ -3,10 +3,10 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { suite, test } from 'node:test';
 import { FakeClock } from '@kubelab/component-base/testing';
+import type { Attributes } from '../contracts/admission.ts';
 import { fileWith } from '../testing/files.ts';
 import { Harness, pod } from '../testing/harness.ts';
 import { eventRateLimit } from './event-rate-limit.ts';
-import type { Attributes } from './plugin.ts';
 
 const NS = '/api/v1/namespaces/shop';
 

@@ -1,7 +1,7 @@
 import type { OwnerReference } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
-import { type AccessRequest, type Authorizer, permission } from '../authz/authorizer.ts';
-import { type AdmissionPlugin, type Attributes, refused } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, refused } from '../contracts/admission.ts';
+import { type AccessRequest, type Authorizer, permission } from '../contracts/authorizer.ts';
 
 /**
  * Deleting an owner also deletes its dependents, so setting an object's owner references requires permission to delete that object. Setting

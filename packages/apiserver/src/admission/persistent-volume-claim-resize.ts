@@ -1,6 +1,6 @@
 import { compareQuantities, type PersistentVolumeClaim, StorageClass, storageClassOf } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, isCoreObject, refused } from './plugin.ts';
+import { type AdmissionPlugin, isCoreObject, refused } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 /** Rejects expanding a claim unless it is bound and its StorageClass sets `allowVolumeExpansion`. */
 export function persistentVolumeClaimResize(lookup: Lookup): AdmissionPlugin {

@@ -1,11 +1,10 @@
 import type { ServedResource } from '@kubelab/api/server';
 import { UsageError } from '@kubelab/component-base';
 import type { Feature } from '@kubelab/component-base/feature-gates';
-import { wantedNamespace } from '../bootstrap/basics.ts';
-import { ensureAll } from '../bootstrap/ensure.ts';
 import type { Context } from '../context.ts';
+import type { AdmissionPlugin } from '../contracts/admission.ts';
 import type { ApiServerFlags } from '../flags.ts';
-import type { Storage } from '../registry/create-storage.ts';
+import type { Storage } from '../objects/storage.ts';
 import { alwaysAdmit, alwaysDeny } from './always-decide.ts';
 import { alwaysPullImages } from './always-pull-images.ts';
 import {
@@ -33,16 +32,15 @@ import { nodeDeclaredFeatureValidator } from './node-declared-features.ts';
 import { nodeRestriction } from './node-restriction.ts';
 import { ownerReferencesPermissionEnforcement } from './owner-references-permission-enforcement.ts';
 import { persistentVolumeClaimResize } from './persistent-volume-claim-resize.ts';
-import type { AdmissionPlugin } from './plugin.ts';
-import { admissionConfiguration } from './policies/configuration.ts';
-import { mutatingPolicies } from './policies/mutating.ts';
-import { validatingPolicies } from './policies/validating.ts';
 import { jobValidation, podGroupProtection, podGroupWorkloadExists } from './pod-groups.ts';
+import { podNodeSelector } from './pod-node-selector.ts';
 import { podResizeValidator } from './pod-resize-validator.ts';
 import { podSecurity } from './pod-security/admission.ts';
 import { podTolerationRestriction } from './pod-toleration-restriction.ts';
-import { podNodeSelector } from './pod-node-selector.ts';
 import { podTopologyLabels } from './pod-topology-labels.ts';
+import { admissionConfiguration } from './policies/configuration.ts';
+import { mutatingPolicies } from './policies/mutating.ts';
+import { validatingPolicies } from './policies/validating.ts';
 import { priorityAdmission } from './priority.ts';
 import type { AdmissionConfiguration } from './read-configuration.ts';
 import { resourceQuotaAdmission } from './resource-quota.ts';
@@ -52,12 +50,13 @@ import { storageObjectInUseProtection } from './storage-object-in-use-protection
 import { taintNodesByCondition } from './taint-nodes-by-condition.ts';
 import { mutatingWebhooks, validatingWebhooks, type WebhookDeps } from './webhooks/admission.ts';
 
-type AdmissionDeps = Context<ApiServerFlags> & Storage & WebhookDeps;
+type AdmissionDeps = Context<ApiServerFlags> &
+  Storage &
+  WebhookDeps & { readonly createNamespace: (name: string) => Promise<void> };
 
 interface PluginDeps extends AdmissionDeps {
   readonly upToDate: () => Promise<void>;
   readonly configuration: AdmissionConfiguration;
-  readonly createNamespace: (name: string) => Promise<void>;
   /** All served resources, because the parameters of policies may be of any kind. */
   readonly kinds: () => readonly ServedResource[];
 }
@@ -151,7 +150,6 @@ export function admissionPlugins(
     ...given,
     configuration,
     upToDate: () => objects.upToDate(),
-    createNamespace: (name) => ensureAll(objects, [wantedNamespace(name)]),
     kinds: () => served.all,
   };
   const enabled = flags['enable-admission-plugins'];

@@ -1,8 +1,8 @@
 /** The plugins of the alpha feature GenericWorkload. */
 import { controllerOf, isTerminating, type Job, PodGroup, qualifiedResource, Workload } from '@kubelab/api';
-import type { Storage } from '../registry/create-storage.ts';
-import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, type Attributes, refused } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, refused } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
+import type { Storage } from '../objects/storage.ts';
 
 const POD_GROUPS = 'podgroups.scheduling.k8s.io';
 const isWrite = (attributes: Attributes, operation: Attributes['operation'], resource: string): boolean =>

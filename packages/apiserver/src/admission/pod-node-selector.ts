@@ -1,6 +1,6 @@
 import { Namespace, ownValue, type Pod } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, isCoreObject, refused } from './plugin.ts';
+import { type AdmissionPlugin, isCoreObject, refused } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 const ANNOTATION = 'scheduler.alpha.kubernetes.io/node-selector';
 

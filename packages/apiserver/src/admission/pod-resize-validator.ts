@@ -1,6 +1,6 @@
 import { amountOf, Node, type Pod, podRequests } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, type Attributes, isCore, refused } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, isCore, refused } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 /** Rejects a resize that the pod's node could never apply, even if it ran no other pods. */
 export function podResizeValidator(lookup: Lookup): AdmissionPlugin {

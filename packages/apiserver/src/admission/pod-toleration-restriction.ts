@@ -1,8 +1,8 @@
 import { Namespace, ownValue, semanticEqual, type Toleration } from '@kubelab/api';
 import { podQosClass } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
-import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, type Attributes, refused, writtenPod } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, refused, writtenPod } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 const DEFAULTS = 'scheduler.alpha.kubernetes.io/defaultTolerations';
 const ALLOWED = 'scheduler.alpha.kubernetes.io/tolerationsWhitelist';

@@ -1,6 +1,6 @@
 import { type Binding, type KubeObject, Node, type Pod } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, isCore } from './plugin.ts';
+import { type AdmissionPlugin, isCore } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 const LABELS = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'] as const;
 

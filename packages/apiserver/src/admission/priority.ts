@@ -1,6 +1,6 @@
 import { type Pod, PriorityClass } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, type Attributes, refused, writtenPod } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, refused, writtenPod } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 /** Sets a pod's priority from its priority class, and allows only one default class. */
 export function priorityAdmission(lookup: Lookup): AdmissionPlugin {

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { type WebhookCredentials, webhookCredentialsOf } from '../outbound/credentials.ts';
 import { parse } from '../parse-yaml.ts';
 import { type EventLimit, eventLimitsOf } from './event-rate-limit.ts';
 import { type ImagePolicyConfig, imagePolicyConfigOf } from './image-policy-webhook.ts';
 import { type LimitedResource, limitedResourcesOf } from './limited-resources.ts';
 import type { PodSecurityDefaults } from './pod-security/policy.ts';
 import { type PodTolerationDefaults, podTolerationDefaultsOf } from './pod-toleration-restriction.ts';
-import { type WebhookCredentials, webhookCredentialsOf } from './webhooks/credentials.ts';
 
 /** Per-plugin configuration from `--admission-control-config-file`. */
 export interface AdmissionConfiguration {

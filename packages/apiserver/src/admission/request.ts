@@ -1,6 +1,6 @@
 import { parseGroupVersion } from '@kubelab/api';
+import { type Attributes, isCore } from '../contracts/admission.ts';
 import { userInfo } from '../core/user.ts';
-import { type Attributes, isCore } from './plugin.ts';
 
 /** Builds the `AdmissionRequest` (admission.k8s.io/v1) that webhooks and expressions receive, without the objects. */
 export function admissionRequest(attributes: Attributes): Record<string, unknown> {

@@ -21,10 +21,10 @@ import {
 import { storageKey } from '@kubelab/api/server';
 import type { Clock } from '@kubelab/component-base';
 import { type CacheEntry, encodeForStore } from '../cache/entry.ts';
-import { type Lookup, served } from '../registry/lookup.ts';
-import type { Amendment } from '../registry/objects.ts';
+import { type AdmissionPlugin, type Attributes, type Charge, refused } from '../contracts/admission.ts';
+import { type Lookup, served } from '../objects/lookup.ts';
+import type { Amendment } from '../objects/objects.ts';
 import { requireCoveringQuotas } from './limited-resources.ts';
-import { type AdmissionPlugin, type Attributes, type Charge, refused } from './plugin.ts';
 import type { AdmissionConfiguration } from './read-configuration.ts';
 
 /** How long a write waits for the controller to put a quota's new limits into its status. */

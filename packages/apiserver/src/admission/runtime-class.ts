@@ -1,6 +1,6 @@
 import { ownValue, type Pod, RuntimeClass, semanticEqual, type Toleration } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, type Attributes, isCoreObject, refused } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, isCoreObject, refused } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 /** Checks that a pod's runtime class exists, and copies its overhead and scheduling rules to the pod. */
 export function runtimeClassAdmission(lookup: Lookup): AdmissionPlugin {

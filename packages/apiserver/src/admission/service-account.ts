@@ -1,7 +1,7 @@
 import { type Container, isMirrorPod, type Pod, ServiceAccount, type Volume } from '@kubelab/api';
 import { type Clock, type Random, randomSuffix } from '@kubelab/component-base';
-import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, type Attributes, isCoreObject, refused } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, isCoreObject, refused } from '../contracts/admission.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 const DEFAULT_NAME = 'default';
 export const TOKEN_MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';

@@ -1,5 +1,5 @@
 import { qualifiedResource } from '@kubelab/api';
-import type { AdmissionPlugin } from './plugin.ts';
+import type { AdmissionPlugin } from '../contracts/admission.ts';
 
 const FINALIZERS: Readonly<Record<string, string>> = {
   persistentvolumes: 'kubernetes.io/pv-protection',

@@ -1,5 +1,5 @@
 import type { Node } from '@kubelab/api';
-import { type AdmissionPlugin, isCoreObject } from './plugin.ts';
+import { type AdmissionPlugin, isCoreObject } from '../contracts/admission.ts';
 
 const NOT_READY = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' } as const;
 

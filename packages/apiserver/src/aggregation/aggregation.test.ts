@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
-import type { ApiResponse } from '../core/messages.ts';
+import { wholeBody } from '../core/large-body.ts';
+import type { ApiResponse } from '../request/messages.ts';
 import { fileWith } from '../testing/files.ts';
 import { Harness } from '../testing/harness.ts';
 import { startAggregatedServer, type AggregatedServer } from '../testing/start-aggregated-server.ts';
-import { wholeBody } from '../core/large-body.ts';
 
 const SERVICES = '/apis/apiregistration.k8s.io/v1/apiservices';
 const FLOWERS = '/apis/wardle.example.com/v1alpha1/namespaces/default/flowers';

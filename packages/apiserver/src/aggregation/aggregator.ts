@@ -17,12 +17,12 @@ import { errorMessage, logFailure, rfc3339, type Timer } from '@kubelab/componen
 import { harmless } from '@kubelab/component-base/errors';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
-import type { ApiRequest, ApiResponse, BodyResponse } from '../core/messages.ts';
 import type { User } from '../core/user.ts';
-import type { Served } from '../custom-resources/served.ts';
 import type { Refusal, Upgraded } from '../kubelet/client.ts';
-import { type Lookup, served as servedBuiltIn } from '../registry/lookup.ts';
-import type { Objects } from '../registry/objects.ts';
+import { type Lookup, served as servedBuiltIn } from '../objects/lookup.ts';
+import type { Objects } from '../objects/objects.ts';
+import type { Served } from '../objects/served.ts';
+import type { ApiRequest, ApiResponse, BodyResponse } from '../request/messages.ts';
 import { textBody } from '../respond/body.ts';
 import { askBackend, type Backends, endToEnd, forwardedRequest } from './backends.ts';
 import { type Availability, examineBackend } from './examine-backend.ts';

@@ -7,12 +7,12 @@ import { type Agent, request as httpsRequest, type RequestOptions } from 'node:h
 import type { APIService } from '@kubelab/api';
 import { attempt, readAtMost } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
-import type { ApiRequest } from '../core/messages.ts';
 import type { User } from '../core/user.ts';
 import { readIfGiven } from '../flag-files.ts';
 import type { ApiServerFlags } from '../flags.ts';
 import { askForUpgrade, type Refusal, type Upgraded } from '../kubelet/client.ts';
-import type { ServicePort } from '../services/service-agent.ts';
+import type { ServicePort } from '../outbound/service-agent.ts';
+import type { ApiRequest } from '../request/messages.ts';
 
 /** Returns an agent that opens TLS connections to one of a Service's endpoints. The implementation chooses the network route. */
 export type AgentFor = (service: ServicePort, tls: BackendTls) => Agent;

@@ -1,7 +1,7 @@
 import { type APIService, EndpointSlice, isEndpointReady, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
-import type { Lookup } from '../registry/lookup.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import type { Ask } from './backends.ts';
 import { remoteResources } from './remote-resources.ts';
 

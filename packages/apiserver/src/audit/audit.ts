@@ -4,11 +4,11 @@ import { decodeAs, objectOfProtobuf, parseExactJson } from '@kubelab/api/server'
 import { attempt, type Clock, rfc3339Micro } from '@kubelab/component-base';
 import type { Impersonated } from '../authn/impersonation.ts';
 import { hasEnvelope } from '../cache/upstream-values.ts';
-import type { ApiRequest, ApiResponse } from '../core/messages.ts';
+import { wholeBody } from '../core/large-body.ts';
 import type { RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
+import type { ApiRequest, ApiResponse } from '../request/messages.ts';
 import type { AuditPolicy, AuditRule, AuditStage } from './policy.ts';
-import { wholeBody } from '../core/large-body.ts';
 
 export interface AuditSink {
   write(line: string): void;

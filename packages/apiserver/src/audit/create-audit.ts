@@ -1,7 +1,7 @@
-import { remoteOfFile } from '../authn/json-client.ts';
 import type { Context } from '../context.ts';
 import { ofFlag, readText } from '../flag-files.ts';
 import type { ApiServerFlags } from '../flags.ts';
+import { remoteOfFile } from '../outbound/json-client.ts';
 import { Audit } from './audit.ts';
 import { LogFile, type LogFileOptions } from './log-file.ts';
 import { AuditPolicy } from './policy.ts';

@@ -7,10 +7,10 @@ import {
   required,
   withPaths,
 } from '@kubelab/api';
-import { pathMatches } from '../authz/rules.ts';
-import { parse } from '../parse-yaml.ts';
+import { pathMatches } from '@kubelab/api/rbac';
 import type { RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
+import { parse } from '../parse-yaml.ts';
 
 const LEVELS = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;
 const STAGES = ['RequestReceived', 'ResponseStarted', 'ResponseComplete', 'Panic'] as const;

@@ -1,6 +1,6 @@
 import { parseExactJson } from '@kubelab/api/server';
 import type { Clock, Logger, Timer } from '@kubelab/component-base';
-import { JsonClient, type Remote } from '../authn/json-client.ts';
+import { JsonClient, type Remote } from '../outbound/json-client.ts';
 import type { AuditSink } from './audit.ts';
 
 export interface AuditWebhookOptions {

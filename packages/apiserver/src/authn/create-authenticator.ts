@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import type { Context } from '../context.ts';
+import { Authenticator } from '../contracts/authenticator.ts';
 import type { ApiServerFlags } from '../flags.ts';
+import type { Storage } from '../objects/storage.ts';
 import { PARTS } from '../optional/parts.ts';
-import type { Storage } from '../registry/create-storage.ts';
-import { Authenticator } from './authenticator.ts';
 import { LegacyServiceAccountTokens } from './legacy-token.ts';
 import { ServiceAccountTokens } from './service-account.ts';
 

@@ -1,5 +1,5 @@
 import { dns1123SubdomainErrors, errors } from '@kubelab/api';
-import { type AccessRequest, permission } from '../authz/authorizer.ts';
+import { type AccessRequest, permission } from '../contracts/authorizer.ts';
 import {
   GROUP_MASTERS,
   GROUP_NODES,

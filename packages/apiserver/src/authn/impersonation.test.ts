@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import type { AccessRequest } from '../authz/authorizer.ts';
+import type { AccessRequest } from '../contracts/authorizer.ts';
 import { Impersonation } from './impersonation.ts';
 
 /** A request to list pods, from a per-node agent that impersonates the node it runs on. */

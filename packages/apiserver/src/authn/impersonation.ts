@@ -4,10 +4,10 @@
  */
 import { ApiError, errors } from '@kubelab/api';
 import { percentDecoded } from '@kubelab/component-base/text';
-import { type AccessRequest, type Authorizer, forbiddenError } from '../authz/authorizer.ts';
-import { headerValues } from '../core/header-values.ts';
-import type { ApiRequest } from '../core/messages.ts';
+import { type AccessRequest, type Authorizer, forbiddenError } from '../contracts/authorizer.ts';
 import { ANONYMOUS, GROUP_AUTHENTICATED, GROUP_UNAUTHENTICATED, type User } from '../core/user.ts';
+import { headerValues } from '../request/header-values.ts';
+import type { ApiRequest } from '../request/messages.ts';
 import { legacyMode, MODES, type Mode } from './impersonation-modes.ts';
 
 const EXTRA_PREFIX = 'impersonate-extra-';

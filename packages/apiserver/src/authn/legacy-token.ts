@@ -1,10 +1,10 @@
 import { createPublicKey } from 'node:crypto';
 import { type KubeObject, objectKey, Secret, ServiceAccount } from '@kubelab/api';
 import { type Clock, rfc3339 } from '@kubelab/component-base';
+import type { FoundToken, TokenAuthenticator } from '../contracts/authenticator.ts';
 import { serviceAccountGroups, serviceAccountUserName } from '../core/user.ts';
-import { type Lookup, served } from '../registry/lookup.ts';
-import type { Objects } from '../registry/objects.ts';
-import type { FoundToken, TokenAuthenticator } from './authenticator.ts';
+import { type Lookup, served } from '../objects/lookup.ts';
+import type { Objects } from '../objects/objects.ts';
 import { type VerificationKey, verificationKey, verifyToken } from './token-keys.ts';
 
 const ISSUER = 'kubernetes/serviceaccount';

@@ -2,9 +2,9 @@ import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { Node, Pod, Secret, ServiceAccount, type KubeObject, type ResourceType } from '@kubelab/api';
 import { isObject } from '@kubelab/api/server';
 import type { Clock, Random } from '@kubelab/component-base';
+import type { FoundToken, TokenAuthenticator } from '../contracts/authenticator.ts';
 import { serviceAccountGroups, serviceAccountUserName, type User } from '../core/user.ts';
-import type { Lookup } from '../registry/lookup.ts';
-import type { FoundToken, TokenAuthenticator } from './authenticator.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import { type VerificationKey, verificationKey, verifyToken } from './token-keys.ts';
 
 /** The private claims of a bound token. */

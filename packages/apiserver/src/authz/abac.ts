@@ -1,7 +1,7 @@
 import { isObject } from '@kubelab/api/server';
 import { attempt } from '@kubelab/component-base';
+import type { AccessRequest, Authorizer, Decision, ListedRules } from '../contracts/authorizer.ts';
 import { GROUP_AUTHENTICATED, type User } from '../core/user.ts';
-import type { AccessRequest, Authorizer, Decision, ListedRules } from './authorizer.ts';
 import type { Rule } from './rules.ts';
 
 interface Policy {

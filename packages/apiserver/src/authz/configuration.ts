@@ -11,11 +11,11 @@ import {
 } from '@kubelab/api';
 import { DYN, Environment } from '@kubelab/cel';
 import { parseDuration } from '@kubelab/component-base';
-import { expressionProblems } from '../expression-problems.ts';
-import { parse } from '../parse-yaml.ts';
-import { remoteOf } from '../authn/json-client.ts';
+import { expressionProblems } from '../core/expression-problems.ts';
 import { reviewVersionOf } from '../core/review-version.ts';
 import { checkConfiguration, type Shape } from '../core/unknown-fields.ts';
+import { remoteOf } from '../outbound/json-client.ts';
+import { parse } from '../parse-yaml.ts';
 import { AUTHORIZATION_MODES, type AuthorizationMode } from './modes.ts';
 import type { WebhookAuthorizerConfig } from './webhook.ts';
 

@@ -1,9 +1,9 @@
 import { ClusterRole, errors, Role, type RoleBinding, type RoleRef } from '@kubelab/api';
-import type { AdmissionPlugin, Attributes } from '../admission/plugin.ts';
+import type { AdmissionPlugin, Attributes } from '../contracts/admission.ts';
+import { type Authorizer, permission } from '../contracts/authorizer.ts';
 import { changesOnlyOwners } from '../core/owner-changes.ts';
 import { GROUP_MASTERS } from '../core/user.ts';
-import type { Lookup } from '../registry/lookup.ts';
-import { type Authorizer, permission } from './authorizer.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import { type Rbac, RBAC_GROUP } from './rbac.ts';
 import { EVERYTHING, type Rule, uncovered } from './rules.ts';
 

@@ -1,4 +1,4 @@
-import type { Decision, Authorizer } from './authorizer.ts';
+import type { Decision, Authorizer } from '../contracts/authorizer.ts';
 import { EVERYTHING } from './rules.ts';
 
 /** The modes `AlwaysAllow` and `AlwaysDeny` of `--authorization-mode`. */

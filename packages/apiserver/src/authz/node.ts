@@ -9,10 +9,10 @@ import {
   VolumeAttachment,
 } from '@kubelab/api';
 import { attempt } from '@kubelab/component-base';
+import type { AccessRequest, Authorizer, Decision, ListedRules } from '../contracts/authorizer.ts';
 import { nodeOf, type User } from '../core/user.ts';
-import type { Lookup } from '../registry/lookup.ts';
-import { BY_NODE } from '../registry/selection.ts';
-import type { AccessRequest, Authorizer, Decision, ListedRules } from './authorizer.ts';
+import type { Lookup } from '../objects/lookup.ts';
+import { BY_NODE } from '../objects/selection.ts';
 import { NODE_RULES } from './policy/node-rules.ts';
 import { ruleAllows } from './rules.ts';
 

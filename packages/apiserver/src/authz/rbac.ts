@@ -9,9 +9,9 @@ import {
 } from '@kubelab/api';
 import { subjectKeys, userKeys } from '@kubelab/api/rbac';
 import type { ResourceCache } from '../cache/resource-cache.ts';
+import type { AccessRequest, Authorizer, Decision, ListedRules } from '../contracts/authorizer.ts';
 import type { User } from '../core/user.ts';
-import type { Lookup } from '../registry/lookup.ts';
-import type { AccessRequest, Authorizer, Decision, ListedRules } from './authorizer.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import { type Rule, ruleAllows } from './rules.ts';
 
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Random, seededRandom } from '@kubelab/component-base';
-import type { AccessRequest } from './authorizer.ts';
+import type { AccessRequest } from '../contracts/authorizer.ts';
 import { type Rule, ruleAllows, uncovered } from './rules.ts';
 
 const SEED = Number(process.env['RULES_SEED'] ?? 1);

@@ -8,7 +8,7 @@ import {
   parseLabelSelector,
 } from '@kubelab/api';
 import { attempt } from '@kubelab/component-base';
-import type { AccessRequest } from './authorizer.ts';
+import type { AccessRequest } from '../contracts/authorizer.ts';
 
 /**
  * Formats an access review's field selector as text, omitting unsupported requirements. Omitting them is safe: the selector then matches

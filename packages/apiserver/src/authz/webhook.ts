@@ -1,9 +1,9 @@
 import type { SubjectAccessReview } from '@kubelab/api';
 import { DYN, Environment, EvaluationError, fromJson, type Program } from '@kubelab/cel';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
-import { JsonClient, type Remote } from '../authn/json-client.ts';
+import type { AccessRequest, Authorizer, Decision, ListedRules } from '../contracts/authorizer.ts';
 import type { ReviewVersion } from '../core/review-version.ts';
-import type { AccessRequest, Authorizer, Decision, ListedRules } from './authorizer.ts';
+import { JsonClient, type Remote } from '../outbound/json-client.ts';
 import { selectorAttributes } from './selectors.ts';
 
 export interface WebhookAuthorizerConfig {

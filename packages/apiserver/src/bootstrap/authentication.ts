@@ -1,7 +1,7 @@
 import { ConfigMap, semanticEqual } from '@kubelab/api';
 import { attempt } from '@kubelab/component-base';
 import type { Context } from '../context.ts';
-import { certificatesIn } from '../http/peer.ts';
+import { certificatesIn } from '../core/certificates.ts';
 import { type Wanted, wanted } from './ensure.ts';
 
 export interface Authorities {

@@ -2,8 +2,8 @@
 import { type KubeObject, objectKey, type ResourceType } from '@kubelab/api';
 import { applyDefaults, prepareForCreate, prepareForUpdate, type ServedResource } from '@kubelab/api/server';
 import { rfc3339 } from '@kubelab/component-base';
-import { served } from '../registry/lookup.ts';
-import type { RelatedKeys, Objects } from '../registry/objects.ts';
+import { served } from '../objects/lookup.ts';
+import type { RelatedKeys, Objects } from '../objects/objects.ts';
 
 /** The number of objects to create per transaction. It keeps a transaction within etcd's limit of 128 operations. */
 const TXN_OBJECTS_MAX = 60;

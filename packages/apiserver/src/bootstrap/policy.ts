@@ -14,7 +14,7 @@ import { type BootstrapRole, group } from '../authz/policy/rule.ts';
 import { RBAC_GROUP } from '../authz/rbac.ts';
 import { uncovered } from '../authz/rules.ts';
 import { GROUP_MASTERS } from '../core/user.ts';
-import type { Lookup } from '../registry/lookup.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import { wanted, type Wanted } from './ensure.ts';
 
 const BOOTSTRAPPING_LABEL = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };

@@ -10,3 +10,5 @@ export const reviewVersionFlag = {
   check: ([word]: readonly string[]) =>
     word === reviewVersionOf(word) ? undefined : 'must be v1 or v1beta1',
 } as const;
+
+export const REVIEW_VERSIONS = ['v1', 'v1beta1'];

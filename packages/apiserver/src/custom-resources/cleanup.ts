@@ -5,7 +5,7 @@
 import { type CustomResourceDefinition, ignoring, type KubeObject } from '@kubelab/api';
 import { planDeletion, type ServedResource } from '@kubelab/api/server';
 import { errorMessage, logFailure, rfc3339 } from '@kubelab/component-base';
-import type { Change, Objects } from '../registry/objects.ts';
+import type { Change, Objects } from '../objects/objects.ts';
 import { CLEANUP_FINALIZER, conditionOf, withCondition } from './conditions.ts';
 
 const RETRY_MS = { first: 1000, max: 8000 };

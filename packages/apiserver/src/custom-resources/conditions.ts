@@ -8,7 +8,7 @@ import {
   invalid,
   setCondition,
 } from '@kubelab/api';
-import { caBundleProblem } from '../admission/webhooks/client-config.ts';
+import { caBundleProblem } from '../outbound/client-config.ts';
 import { approvalOf } from './approval.ts';
 import { validateStructure } from './validate-structure.ts';
 

@@ -10,12 +10,12 @@ import { everyResource, type ServedResource } from '@kubelab/api/server';
 import { contain, logFailure, rfc3339 } from '@kubelab/component-base';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
-import type { Change, Objects } from '../registry/objects.ts';
-import { served as servedBuiltIn } from '../registry/lookup.ts';
+import { served as servedBuiltIn } from '../objects/lookup.ts';
+import type { Change, Objects } from '../objects/objects.ts';
+import type { Served } from '../objects/served.ts';
 import { Cleanup } from './cleanup.ts';
 import { conditionOf, isEstablished, planStatus } from './conditions.ts';
 import type { CallWebhook } from './conversion-webhook.ts';
-import type { Served } from './served.ts';
 import { servedKind } from './served-kind.ts';
 
 const RETRY_MS = 1000;

@@ -19,6 +19,7 @@ import {
   type ServedResource,
   type ServedSubresource,
 } from '@kubelab/api/server';
+import type { ServedKind } from '../objects/served.ts';
 import { printerOf } from './columns.ts';
 import { converterOf } from './conversion.ts';
 import type { CallWebhook } from './conversion-webhook.ts';
@@ -38,12 +39,6 @@ import { validatorOf } from './validate-object.ts';
 
 const VERBS = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'];
 const VIEW_VERBS = ['get', 'patch', 'update'];
-
-export interface ServedKind {
-  readonly resources: readonly ServedResource[];
-  /** The kind's schema definitions, keyed by name. Code that registers them in the schema table must also unregister them. */
-  readonly definitions: ReadonlyMap<string, () => Definition>;
-}
 
 /** Builds the resources that a CRD serves. `revision` is the CRD's revision. */
 export function servedKind(

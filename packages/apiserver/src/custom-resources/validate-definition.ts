@@ -20,17 +20,13 @@ import {
   withPaths,
 } from '@kubelab/api';
 import { type Errors, immutable, oneOf } from '@kubelab/api/server';
-import {
-  caBundleProblem,
-  clientConfigErrors,
-  reviewVersionErrors,
-} from '../admission/webhooks/client-config.ts';
-import { REVIEW_VERSIONS } from '../admission/webhooks/review.ts';
+import { REVIEW_VERSIONS } from '../core/review-version.ts';
+import { caBundleProblem, clientConfigErrors, reviewVersionErrors } from '../outbound/client-config.ts';
 import { APPROVAL_ANNOTATION, approvalOf } from './approval.ts';
 import { isEstablished } from './conditions.ts';
-import { schemaAt } from './schema-places.ts';
 import { hasRules } from './rules.ts';
 import type { Schema } from './schema.ts';
+import { schemaAt } from './schema-places.ts';
 import { validateRules } from './validate-rules.ts';
 import { validateStructure } from './validate-structure.ts';
 

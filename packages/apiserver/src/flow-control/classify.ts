@@ -4,7 +4,7 @@ import type {
   PolicyRulesWithSubjects,
   ResourcePolicyRule,
 } from '@kubelab/api';
-import { hasOrAll } from '../authz/rules.ts';
+import { hasOrAll } from '@kubelab/api/rbac';
 import type { RequestInfo } from '../core/request-info.ts';
 import { serviceAccountOf, type User } from '../core/user.ts';
 

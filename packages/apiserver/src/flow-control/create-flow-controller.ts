@@ -2,9 +2,9 @@ import { FlowSchema, PriorityLevelConfiguration, setCondition } from '@kubelab/a
 import { rfc3339 } from '@kubelab/component-base';
 import type { Context } from '../context.ts';
 import type { ApiServerFlags } from '../flags.ts';
-import type { Storage } from '../registry/create-storage.ts';
-import { type Lookup, served } from '../registry/lookup.ts';
-import type { Objects } from '../registry/objects.ts';
+import { type Lookup, served } from '../objects/lookup.ts';
+import type { Objects } from '../objects/objects.ts';
+import type { Storage } from '../objects/storage.ts';
 import { FlowController } from './flow-controller.ts';
 
 export function createFlowController(context: Context<ApiServerFlags> & Storage): FlowController {

@@ -2,7 +2,7 @@ import { errors, FlowSchema, PriorityLevelConfiguration } from '@kubelab/api';
 import type { Clock } from '@kubelab/component-base';
 import { isLongRunning, type RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
-import type { Lookup } from '../registry/lookup.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import { flowOf, inOrder, schemaFor } from './classify.ts';
 import { Level, type RequestRecord } from './level.ts';
 

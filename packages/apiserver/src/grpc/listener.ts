@@ -10,14 +10,14 @@ import {
   StatusCode,
 } from '@kubelab/rpc';
 import { type CallRequest, type CallResponse, METHOD_OF_VERB } from '@kubelab/rpc/kube-api';
-import type { ApiRequest, ApiResponse, Peer } from '../core/messages.ts';
+import { wholeBody } from '../core/large-body.ts';
 import { BODY_BYTES_MAX } from '../http/read-body.ts';
 import type { Pipeline } from '../pipeline.ts';
+import type { ApiRequest, ApiResponse, Peer } from '../request/messages.ts';
 import { errorBody } from '../respond/body.ts';
 import type { TlsFiles } from '../serving-tls.ts';
 import { TlsListener } from './tls-listener.ts';
 import { WatchStreamServer } from './watch-stream.ts';
-import { wholeBody } from '../core/large-body.ts';
 
 export interface GrpcListenerOptions {
   readonly pipeline: Pipeline;

@@ -1,8 +1,8 @@
 import type { AddressInfo } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { listen, type Logger } from '@kubelab/component-base';
-import type { Peer } from '../core/messages.ts';
 import { peerOfSocket } from '../http/peer.ts';
+import type { Peer } from '../request/messages.ts';
 import { secureOptionsOf, type TlsFiles } from '../serving-tls.ts';
 
 /** Front proxies use only the REST API, so their CA is not trusted here. */

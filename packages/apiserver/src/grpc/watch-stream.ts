@@ -2,11 +2,11 @@ import { errors } from '@kubelab/api';
 import { type Clock, errorMessage, logFailure, type Logger } from '@kubelab/component-base';
 import { EMPTY_BYTES, type KubeWatchStream } from '@kubelab/rpc';
 import type { WatchRequest } from '@kubelab/rpc/kube-api';
-import type { ApiRequest, WatchResponse } from '../core/messages.ts';
+import { wholeBody } from '../core/large-body.ts';
 import type { Pipeline } from '../pipeline.ts';
+import type { ApiRequest, WatchResponse } from '../request/messages.ts';
 import { errorBody } from '../respond/body.ts';
 import { pumpWatch } from '../respond/pump-watch.ts';
-import { wholeBody } from '../core/large-body.ts';
 
 const WATCHES_PER_STREAM_MAX = 200;
 

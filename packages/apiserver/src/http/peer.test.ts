@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DetailedPeerCertificate } from 'node:tls';
-import { userOfCertificate } from '../authn/authenticator.ts';
+import { userOfCertificate } from '../contracts/authenticator.ts';
 import { peerOfSocket } from './peer.ts';
 
 const shown = (subject: object) => {

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import type { ClientCertificate, Peer } from '../core/messages.ts';
+import { certificatesIn } from '../core/certificates.ts';
+import type { ClientCertificate, Peer } from '../request/messages.ts';
 
 /** Returns the client's identity from the TLS handshake. */
 export function peerOfSocket(
@@ -36,11 +37,6 @@ export interface Authorities {
 
 export function authoritiesOf(clientCa: string | Buffer, frontProxyCa: string | Buffer): Authorities {
   return { clients: certificatesIn(clientCa), frontProxies: certificatesIn(frontProxyCa) };
-}
-
-export function certificatesIn(pem: string | Buffer): X509Certificate[] {
-  const blocks = pem.toString().match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
-  return blocks.map((block) => new X509Certificate(block));
 }
 
 /** The subject attribute that Kubernetes uses as the user's uid. */

@@ -1,9 +1,9 @@
 import { errors } from '@kubelab/api';
-import type { ApiRequest } from '../core/messages.ts';
 import { connectToKubelet, relay } from '../kubelet/upgrade.ts';
 import { backendOf } from '../proxy/backend.ts';
 import { forwardUpgrade } from '../proxy/forward.ts';
 import type { Call } from '../registry/call.ts';
+import type { ApiRequest } from '../request/messages.ts';
 import type { ApiServer } from '../server.ts';
 import { isLog, isWatch, logOverWebSocket, type Upgraded, watchOverWebSocket } from './websocket.ts';
 

@@ -4,11 +4,11 @@ import type { Duplex } from 'node:stream';
 import { type ApiError, apiErrorFrom, type Status } from '@kubelab/api';
 import type { Clock } from '@kubelab/component-base';
 import type { WebSocket } from 'ws';
-import { BEARER_PROTOCOL } from '../authn/bearer.ts';
 import { wholeBody } from '../core/large-body.ts';
-import type { ApiRequest, ApiResponse } from '../core/messages.ts';
 import { requestInfo } from '../core/request-info.ts';
 import type { Pipeline } from '../pipeline.ts';
+import { BEARER_PROTOCOL } from '../request/bearer.ts';
+import type { ApiRequest, ApiResponse } from '../request/messages.ts';
 import { pumpWatch } from '../respond/pump-watch.ts';
 
 /** A WebSocket request that has not been accepted or rejected yet. */

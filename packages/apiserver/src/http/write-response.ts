@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { Http2ServerResponse, type ServerHttp2Stream } from 'node:http2';
 import type { Clock } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
-import type { AnyBodyResponse, ApiResponse, StreamResponse, WatchResponse } from '../core/messages.ts';
+import type { AnyBodyResponse, ApiResponse, StreamResponse, WatchResponse } from '../request/messages.ts';
 import { pumpWatch } from '../respond/pump-watch.ts';
 
 const PIECE_BYTES = 256 * 1024;

@@ -7,9 +7,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { apiErrorFrom, errors } from '@kubelab/api';
 import { attempt, errorMessage } from '@kubelab/component-base';
 import { hostPort } from '@kubelab/component-base/ip';
-import { goText } from '../admission/webhooks/client.ts';
 import { readIfGiven } from '../flag-files.ts';
 import type { ApiServerFlags } from '../flags.ts';
+import { goText } from '../outbound/webhook-client.ts';
 import type { KubeletAddress } from './locate.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;

@@ -1,5 +1,5 @@
 import { errors, Node, Pod } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 /** The address of a node's kubelet. The kubelet's certificate must contain `nodeName`. */
 export interface KubeletAddress {

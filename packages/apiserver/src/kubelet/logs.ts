@@ -1,7 +1,7 @@
 import { builtInContainer, errors, type FieldError, invalid, isMemberPod, queryBoolean } from '@kubelab/api';
-import type { Outcome } from '../core/messages.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import type { Call } from '../registry/call.ts';
-import type { Lookup } from '../registry/lookup.ts';
+import type { Outcome } from '../request/messages.ts';
 import type { KubeletClient } from './client.ts';
 import { containerOf, kubeletOf, podOf } from './locate.ts';
 

@@ -2,10 +2,10 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { errors, isMemberPod, isPodTerminal, type Pod, queryBoolean } from '@kubelab/api';
 import { acceptPortForward, refuseUpgrade } from '@kubelab/streams';
-import { BEARER_PROTOCOL } from '../authn/bearer.ts';
-import { dialMember } from '../proxy/dial-address.ts';
+import type { Lookup } from '../objects/lookup.ts';
+import { dialMember } from '../outbound/dial-address.ts';
 import type { Call } from '../registry/call.ts';
-import type { Lookup } from '../registry/lookup.ts';
+import { BEARER_PROTOCOL } from '../request/bearer.ts';
 import type { KubeletClient, Refusal, Upgraded } from './client.ts';
 import { containerOf, kubeletOf, podOf } from './locate.ts';
 

@@ -7,10 +7,10 @@ import {
   Pod,
   type ResourceType,
 } from '@kubelab/api';
-import type { Outcome } from '../core/messages.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import type { Call } from '../registry/call.ts';
 import type { Handlers } from '../registry/dispatch.ts';
-import type { Lookup } from '../registry/lookup.ts';
+import type { Outcome } from '../request/messages.ts';
 import { METRICS_GROUP } from './kinds.ts';
 import type { Summary, Usage, UsageReader } from './usage.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { MEMBERS_SCHEDULER, Node } from '@kubelab/api';
+import type { Lookup } from '../objects/lookup.ts';
 import type { Call } from '../registry/call.ts';
-import type { Lookup } from '../registry/lookup.ts';
 import { Harness } from '../testing/harness.ts';
 import { metricsHandlers } from './handlers.ts';
 import { METRICS_RESOURCES } from './kinds.ts';

@@ -4,7 +4,7 @@ import { harmless } from '@kubelab/component-base/errors';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import type { KubeletClient } from '../kubelet/client.ts';
 import { type KubeletAddress, kubeletOf } from '../kubelet/locate.ts';
-import type { Lookup } from '../registry/lookup.ts';
+import type { Lookup } from '../objects/lookup.ts';
 
 /** The part of a kubelet's `/stats/summary` that contains the usage. */
 export interface Summary {

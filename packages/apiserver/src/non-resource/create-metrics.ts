@@ -1,11 +1,11 @@
 import { readdirSync } from 'node:fs';
 import { attempt, metricsText, processMetrics } from '@kubelab/component-base';
 import type { AdmissionMetrics } from '../admission/metrics.ts';
-import type { Authenticator } from '../authn/authenticator.ts';
 import type { Context } from '../context.ts';
+import type { Authenticator } from '../contracts/authenticator.ts';
 import type { FlowController } from '../flow-control/flow-controller.ts';
 import { RequestMetrics } from '../metrics.ts';
-import type { Storage } from '../registry/create-storage.ts';
+import type { Storage } from '../objects/storage.ts';
 
 interface MetricsDeps extends Context<unknown>, Storage {
   readonly limiter: FlowController;

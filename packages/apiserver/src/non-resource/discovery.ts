@@ -11,8 +11,8 @@ import {
 import type { Aggregator, RemoteVersion } from '../aggregation/aggregator.ts';
 import { remoteGroup, withRemoteGroups, withRemoteResources } from '../aggregation/merge.ts';
 import { acceptedClauses, acceptedTypes, negotiate } from '../core/media-type.ts';
-import type { ApiRequest, BodyResponse } from '../core/messages.ts';
-import type { Served } from '../custom-resources/served.ts';
+import type { Served } from '../objects/served.ts';
+import type { ApiRequest, BodyResponse } from '../request/messages.ts';
 import { body, jsonBody, withHeaders } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
 

@@ -1,7 +1,7 @@
 import { errors } from '@kubelab/api';
-import type { ApiRequest, BodyResponse } from '../core/messages.ts';
 import type { RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
+import type { ApiRequest, BodyResponse } from '../request/messages.ts';
 import { textBody } from '../respond/body.ts';
 
 /** Handles a non-resource path, or a whole subtree. A handler can return undefined to decline a request. */

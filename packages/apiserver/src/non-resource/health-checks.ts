@@ -1,5 +1,5 @@
 import type { Context } from '../context.ts';
-import type { Storage } from '../registry/create-storage.ts';
+import type { Storage } from '../objects/storage.ts';
 import type { HealthCheck } from './health.ts';
 
 const ETCD_TIMEOUT_MS = 2000;

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
-import type { ApiResponse } from '../core/messages.ts';
-import { Harness } from '../testing/harness.ts';
 import { wholeBody } from '../core/large-body.ts';
+import type { ApiResponse } from '../request/messages.ts';
+import { Harness } from '../testing/harness.ts';
 
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const PROTOBUF = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';

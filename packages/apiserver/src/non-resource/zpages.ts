@@ -2,7 +2,7 @@
 import { errors } from '@kubelab/api';
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { acceptedClauses } from '../core/media-type.ts';
-import type { ApiRequest, BodyResponse } from '../core/messages.ts';
+import type { ApiRequest, BodyResponse } from '../request/messages.ts';
 import { jsonBody, textBody } from '../respond/body.ts';
 import { yamlBody } from '../respond/yaml.ts';
 import type { NonResourceRoute } from './handler.ts';

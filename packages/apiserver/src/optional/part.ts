@@ -1,10 +1,10 @@
 import type { Pod, Volume } from '@kubelab/api';
 import type { FlagSpecs } from '@kubelab/component-base';
-import type { AdmissionPlugin } from '../admission/plugin.ts';
-import type { Authenticator, TokenAuthenticator } from '../authn/authenticator.ts';
-import type { Authorizer } from '../authz/authorizer.ts';
 import type { Context } from '../context.ts';
-import type { Lookup } from '../registry/lookup.ts';
+import type { AdmissionPlugin } from '../contracts/admission.ts';
+import type { Authenticator, TokenAuthenticator } from '../contracts/authenticator.ts';
+import type { Authorizer } from '../contracts/authorizer.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import type { Store } from '../store/store.ts';
 
 /**

@@ -2,12 +2,12 @@ import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { Endpoints, errors, Pod, Service } from '@kubelab/api';
+import type { Random } from '@kubelab/component-base';
 import type { KubeletClient } from '../kubelet/client.ts';
 import { kubeletOf, podOf } from '../kubelet/locate.ts';
-import type { Random } from '@kubelab/component-base';
+import type { Lookup } from '../objects/lookup.ts';
+import { dialAddress } from '../outbound/dial-address.ts';
 import type { Call } from '../registry/call.ts';
-import type { Lookup } from '../registry/lookup.ts';
-import { dialAddress } from './dial-address.ts';
 import { podDialer } from './dial-pod.ts';
 
 /** The destination of a proxied request. */

@@ -3,8 +3,8 @@ import { type DeepReadonly, isMemberPod, type Pod } from '@kubelab/api';
 import { forwardedConnection, PORT_FORWARD_PROTOCOL, SpdyConnection } from '@kubelab/streams';
 import type { KubeletClient } from '../kubelet/client.ts';
 import { kubeletOf } from '../kubelet/locate.ts';
-import type { Lookup } from '../registry/lookup.ts';
-import { dialMember } from './dial-address.ts';
+import type { Lookup } from '../objects/lookup.ts';
+import { dialMember } from '../outbound/dial-address.ts';
 
 /** `ip` chooses one of a dual-stack pod's addresses. The default is its first. */
 export type DialPod = (

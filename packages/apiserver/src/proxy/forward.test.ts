@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { isStatus } from '@kubelab/api';
-import type { ApiRequest } from '../core/messages.ts';
+import type { ApiRequest } from '../request/messages.ts';
 import { type Backend, parseTarget } from './backend.ts';
 import { forwardRequest, forwardUpgrade } from './forward.ts';
 import { linkRewriter, rewriteLinks } from './links.ts';

@@ -4,8 +4,8 @@ import { createGunzip, createInflate } from 'node:zlib';
 import { ApiError, errors } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, HOP_BY_HOP, http } from '@kubelab/component-base/http';
-import type { ApiRequest, Outcome } from '../core/messages.ts';
 import { askForUpgrade, type Refusal, type Upgraded } from '../kubelet/client.ts';
+import type { ApiRequest, Outcome } from '../request/messages.ts';
 import type { Backend } from './backend.ts';
 import { linkRewriter, proxiedUrl } from './links.ts';
 

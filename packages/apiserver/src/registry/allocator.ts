@@ -1,6 +1,6 @@
 import type { KubeObject } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
-import { ClaimTakenError, type RelatedKeys } from './objects.ts';
+import { ClaimTakenError, type RelatedKeys } from '../objects/objects.ts';
 
 /**
  * Assigns values that must be unique in the store: a Service's addresses and node ports. They are reserved in the transaction that stores

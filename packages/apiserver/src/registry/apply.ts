@@ -1,6 +1,6 @@
 import { errors, isStatus, type KubeObject, queryBoolean } from '@kubelab/api';
 import { type ApplyOptions, applyServerSide, invalidApply } from '@kubelab/api/server';
-import type { Outcome } from '../core/messages.ts';
+import type { Outcome } from '../request/messages.ts';
 import { fieldManagerOf, withMetadata } from './body.ts';
 import { type Call, keyOfCall } from './call.ts';
 import { checkPlace, storeNew } from './create.ts';

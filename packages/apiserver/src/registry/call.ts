@@ -1,7 +1,7 @@
 import type { ServedResource, ServedSubresource } from '@kubelab/api/server';
-import type { ApiRequest } from '../core/messages.ts';
 import type { RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
+import type { ApiRequest } from '../request/messages.ts';
 import type { RequestTracer } from '../trace/request-tracer.ts';
 
 /** One authorized request for a resource. */

@@ -8,13 +8,13 @@ import {
   warningsFor,
 } from '@kubelab/api/server';
 import { randomSuffix, rfc3339 } from '@kubelab/component-base';
-import type { Attributes } from '../admission/plugin.ts';
 import { CacheEntry, encodeForStore } from '../cache/entry.ts';
-import type { Outcome } from '../core/messages.ts';
+import type { Attributes } from '../contracts/admission.ts';
+import { AmendmentConflictError, type RelatedKeys, withAmendments } from '../objects/objects.ts';
+import type { Outcome } from '../request/messages.ts';
 import { withAllocation } from './allocator.ts';
 import { isDryRun, objectOfBody } from './body.ts';
 import type { Call } from './call.ts';
-import { AmendmentConflictError, type RelatedKeys, withAmendments } from './objects.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
 import {
   isTooLarge,

@@ -14,11 +14,11 @@ import {
   planDeletion,
 } from '@kubelab/api/server';
 import { listOptions } from '../core/list-options.ts';
-import type { Outcome } from '../core/messages.ts';
+import { type Change, type Changed, nameOf } from '../objects/objects.ts';
+import type { Outcome } from '../request/messages.ts';
 import { isDryRun } from './body.ts';
 import { type Call, keyOfCall } from './call.ts';
 import { attributesOf } from './create.ts';
-import { type Change, type Changed, nameOf } from './objects.ts';
 import { listObjects } from './read.ts';
 import type { Registry } from './registry.ts';
 import { unstored } from './replace.ts';

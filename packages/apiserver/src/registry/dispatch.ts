@@ -1,5 +1,5 @@
 import { errors, forbidden } from '@kubelab/api';
-import type { Outcome } from '../core/messages.ts';
+import type { Outcome } from '../request/messages.ts';
 import type { Call } from './call.ts';
 import { createObject } from './create.ts';
 import { deleteCollection, deleteObject } from './delete.ts';

@@ -2,8 +2,8 @@
 import type { KubeObject } from '@kubelab/api';
 import { type ApplyOptions, areSoundEntries, type ServedResource, trackUpdate } from '@kubelab/api/server';
 import { type Clock, rfc3339 } from '@kubelab/component-base';
-import type { Attributes } from '../admission/plugin.ts';
 import type { CacheEntry } from '../cache/entry.ts';
+import type { Attributes } from '../contracts/admission.ts';
 import { StoreError } from '../store/store.ts';
 import { fieldManagerOf } from './body.ts';
 import type { Call } from './call.ts';

@@ -2,13 +2,13 @@ import { errors, queryBoolean } from '@kubelab/api';
 import type { CacheEntry } from '../cache/entry.ts';
 import { CONTINUE_TTL_MS, decodeContinue, encodeContinue, NEWEST_REVISION } from '../core/continue-token.ts';
 import { type ListOptions, listOptions, type VersionRule, versionOfGet } from '../core/list-options.ts';
-import type { Outcome } from '../core/messages.ts';
-import { entriesAs } from '../custom-resources/views.ts';
+import type { Objects } from '../objects/objects.ts';
+import { type Selection, selectionOf } from '../objects/selection.ts';
+import { entriesAs } from '../objects/views.ts';
+import type { Outcome } from '../request/messages.ts';
 import { prefixEnd, StoreError } from '../store/store.ts';
 import { type Call, keyOfCall } from './call.ts';
-import type { Objects } from './objects.ts';
 import type { Registry } from './registry.ts';
-import { type Selection, selectionOf } from './selection.ts';
 
 /** How long a read waits for a revision that this server has not reached yet. */
 const FUTURE_VERSION_WAIT_MS = 3000;

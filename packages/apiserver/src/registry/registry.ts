@@ -1,10 +1,10 @@
-import type { Admission, AdmissionPlugin } from '../admission/plugin.ts';
+import type { Admission, AdmissionPlugin } from '../contracts/admission.ts';
 import type { ApiServerFlags } from '../flags.ts';
+import type { Objects } from '../objects/objects.ts';
 import type { GapWarnings } from '../unimplemented/warnings.ts';
 import type { GatedRules } from '../versions/gated-rules.ts';
 import type { Allocator } from './allocator.ts';
 import type { CertificateMetrics } from './certificate-metrics.ts';
-import type { Objects } from './objects.ts';
 
 export interface Registry {
   readonly objects: Objects;

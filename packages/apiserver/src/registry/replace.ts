@@ -11,14 +11,14 @@ import {
 } from '@kubelab/api/server';
 import { rfc3339 } from '@kubelab/component-base';
 import { CacheEntry, encodeForStore } from '../cache/entry.ts';
-import type { Outcome } from '../core/messages.ts';
+import { type Change, isOutdated, type RelatedKeys, settled, withAmendments } from '../objects/objects.ts';
+import type { Outcome } from '../request/messages.ts';
 import { withAllocation } from './allocator.ts';
 import { isDryRun } from './body.ts';
 import { type Call, keyOfCall } from './call.ts';
 import { addWarnings, attributesOf, refuseInvalid } from './create.ts';
-import { refuseDeletionMarks } from './identity.ts';
-import { type Change, isOutdated, type RelatedKeys, settled, withAmendments } from './objects.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
+import { refuseDeletionMarks } from './identity.ts';
 import {
   isTooLarge,
   ownersAfterUpdate,

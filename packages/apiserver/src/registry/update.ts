@@ -1,12 +1,12 @@
 import { errors, type KubeObject } from '@kubelab/api';
 import { allowsCreateOnUpdate, applyPatch, copyJson, invalidPatch } from '@kubelab/api/server';
-import type { Outcome } from '../core/messages.ts';
+import type { Outcome } from '../request/messages.ts';
 import { applyObject } from './apply.ts';
 import { checkUnknown, objectOfBody, patchOfBody, withMetadata } from './body.ts';
 import { type Call, keyOfCall } from './call.ts';
 import { checkPlace, storeNew } from './create.ts';
-import { checkName, noSuchUid, settleVersion } from './identity.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
+import { checkName, noSuchUid, settleVersion } from './identity.ts';
 import type { Registry } from './registry.ts';
 import { replace } from './replace.ts';
 

@@ -1,12 +1,12 @@
 import { errors } from '@kubelab/api';
 import { type EventSource, RefusedWatch } from '../cache/watcher.ts';
 import { type ListOptions, listOptions } from '../core/list-options.ts';
-import type { Outcome } from '../core/messages.ts';
+import type { Objects } from '../objects/objects.ts';
+import { type Selection, selectionOf } from '../objects/selection.ts';
+import type { Outcome } from '../request/messages.ts';
 import type { Call } from './call.ts';
-import type { Objects } from './objects.ts';
 import { reach, refuseUnreadable } from './read.ts';
 import type { Registry } from './registry.ts';
-import { type Selection, selectionOf } from './selection.ts';
 
 const WATCH_TIMEOUT_MAX_SECONDS = 24 * 3600;
 

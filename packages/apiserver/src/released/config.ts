@@ -3,12 +3,12 @@
  * translated into flags. Fields that were added after the first release are optional.
  */
 import type { AdmissionConfiguration } from '../admission/read-configuration.ts';
-import type { Authenticator } from '../authn/authenticator.ts';
-import type { AuthorizerEntry } from '../authz/configuration.ts';
 import type { AuditOptions } from '../audit/create-audit.ts';
-import type { Remote } from '../authn/json-client.ts';
+import type { AuthorizerEntry } from '../authz/configuration.ts';
+import type { Authenticator } from '../contracts/authenticator.ts';
 import type { ReviewVersion } from '../core/review-version.ts';
 import type { KubeletAddress } from '../kubelet/locate.ts';
+import type { Remote } from '../outbound/json-client.ts';
 
 export type Pem = string | Buffer | undefined;
 

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseFlags } from '@kubelab/component-base';
 import { removeTreeSync } from '@kubelab/component-base/remove-tree';
-import type { Remote } from '../authn/json-client.ts';
 import { type ApiServerFlags, FLAGS } from '../flags.ts';
+import type { Remote } from '../outbound/json-client.ts';
 import type { Pem, ReleasedConfig } from './config.ts';
 
 /**

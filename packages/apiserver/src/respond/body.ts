@@ -1,5 +1,5 @@
 import type { ApiError } from '@kubelab/api';
-import type { BodyResponse } from '../core/messages.ts';
+import type { BodyResponse } from '../request/messages.ts';
 
 export function body<Body = Uint8Array>(
   code: number,

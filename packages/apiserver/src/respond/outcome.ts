@@ -3,12 +3,12 @@ import { tableOf } from '@kubelab/api/server';
 import type { CacheEntry } from '../cache/entry.ts';
 import { bodyOfParts, type LargeBody } from '../core/large-body.ts';
 import type { Negotiated } from '../core/media-type.ts';
-import type { AnyBodyResponse, ApiResponse, ListMeta, Outcome } from '../core/messages.ts';
+import type { AnyBodyResponse, ApiResponse, ListMeta, Outcome } from '../request/messages.ts';
 import { body, jsonBody } from './body.ts';
 import { includeObjectOf, metadataList, partialMetadata, type Projection, tableAs } from './projection.ts';
-import { yamlBody } from './yaml.ts';
 import { asProtobuf, protobufEntry, protobufList } from './protobuf.ts';
 import { watchEncoder } from './watch-encoder.ts';
+import { yamlBody } from './yaml.ts';
 
 /** Converts the result of a verb to the format that the client accepts. */
 export async function respond(

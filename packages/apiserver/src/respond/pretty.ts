@@ -1,6 +1,6 @@
 import { parseExactJson } from '@kubelab/api/server';
-import type { ApiRequest, ApiResponse } from '../core/messages.ts';
 import { wholeBody } from '../core/large-body.ts';
+import type { ApiRequest, ApiResponse } from '../request/messages.ts';
 
 const PEOPLE = ['curl', 'Wget', 'Mozilla/5.0'];
 

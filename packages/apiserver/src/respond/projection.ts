@@ -1,7 +1,7 @@
 import { errors, type KubeObject } from '@kubelab/api';
 import type { ServedResource, tableOf } from '@kubelab/api/server';
 import type { Negotiated } from '../core/media-type.ts';
-import type { ListMeta } from '../core/messages.ts';
+import type { ListMeta } from '../request/messages.ts';
 
 type Table = ReturnType<typeof tableOf>;
 

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api/server';
 import type { CacheEntry } from '../cache/entry.ts';
 import { bodyOfParts, type LargeBody } from '../core/large-body.ts';
-import type { BodyResponse, ListMeta } from '../core/messages.ts';
+import type { BodyResponse, ListMeta } from '../request/messages.ts';
 import { partialMetadata, type Projection } from './projection.ts';
 
 export const PROTOBUF_TYPE = 'application/vnd.kubernetes.protobuf';

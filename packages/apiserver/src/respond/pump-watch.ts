@@ -1,6 +1,6 @@
 import type { Clock } from '@kubelab/component-base';
 import type { OutEvent } from '../cache/watcher.ts';
-import type { WatchResponse } from '../core/messages.ts';
+import type { WatchResponse } from '../request/messages.ts';
 
 /**
  * Passes watch events to `write` in batches, as fast as `write` accepts them, until the watch ends or times out, or the client disconnects.

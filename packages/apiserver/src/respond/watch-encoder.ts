@@ -1,7 +1,7 @@
 import { encodeProtobuf, protobufBody, protobufOf, protobufWatchFrame, tableOf } from '@kubelab/api/server';
 import { must } from '@kubelab/component-base';
 import type { OutEvent } from '../cache/watcher.ts';
-import type { WatchEncoder } from '../core/messages.ts';
+import type { WatchEncoder } from '../request/messages.ts';
 import { includeObjectOf, partialMetadata, type Projection, tableAs } from './projection.ts';
 import { protobufEntry, typeOf } from './protobuf.ts';
 

@@ -1,7 +1,7 @@
 import { yamlLibrary } from '@kubelab/api/server';
 import { wholeBody } from '../core/large-body.ts';
 import { negotiate } from '../core/media-type.ts';
-import type { ApiRequest, BodyResponse } from '../core/messages.ts';
+import type { ApiRequest, BodyResponse } from '../request/messages.ts';
 import { body } from './body.ts';
 
 export function yamlBody(code: number, object: unknown): BodyResponse {

@@ -12,9 +12,9 @@ import {
 import type { Clock, Random } from '@kubelab/component-base';
 import { formatIp, type IpFamily, parseIp } from '@kubelab/component-base/ip';
 import { encodeForStore } from '../cache/entry.ts';
+import type { Lookup } from '../objects/lookup.ts';
+import type { ClaimTakenError, RelatedKeys } from '../objects/objects.ts';
 import type { Allocator } from '../registry/allocator.ts';
-import type { Lookup } from '../registry/lookup.ts';
-import type { ClaimTakenError, RelatedKeys } from '../registry/objects.ts';
 import { addressOfKey, ipAddressKey, ipAddressObject } from './ip-addresses.ts';
 import { settleFamilies } from './ip-families.ts';
 import type { PortRange } from './port-range.ts';

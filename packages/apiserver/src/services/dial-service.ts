@@ -11,8 +11,8 @@ import {
 } from '@kubelab/api';
 import type { Random } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
+import type { Lookup } from '../objects/lookup.ts';
 import type { DialPod } from '../proxy/dial-pod.ts';
-import type { Lookup } from '../registry/lookup.ts';
 
 /** A ready endpoint for a port of a Service. */
 export interface ServiceEndpoint {

@@ -3,7 +3,7 @@ import { IPAddress, type Service } from '@kubelab/api';
 import { prepareForCreate } from '@kubelab/api/server';
 import { type Clock, type Random, rfc3339 } from '@kubelab/component-base';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
-import { served } from '../registry/lookup.ts';
+import { served } from '../objects/lookup.ts';
 
 const KEYS = `${served(IPAddress).storagePrefix}/`;
 

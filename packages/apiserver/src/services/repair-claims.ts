@@ -1,7 +1,7 @@
 import { Service } from '@kubelab/api';
 import { contain } from '@kubelab/component-base';
-import { served } from '../registry/lookup.ts';
-import type { Objects } from '../registry/objects.ts';
+import { served } from '../objects/lookup.ts';
+import type { Objects } from '../objects/objects.ts';
 import { prefixEnd, type Store } from '../store/store.ts';
 import { claimsOf, claimValue, IP_KEYS, PORT_KEYS } from './allocator.ts';
 

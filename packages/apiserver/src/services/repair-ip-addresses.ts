@@ -1,8 +1,8 @@
 import { ignoring, IPAddress, Service } from '@kubelab/api';
 import { logFailure, type Timer } from '@kubelab/component-base';
 import { formatIp, parseIp } from '@kubelab/component-base/ip';
-import { type Lookup, served } from '../registry/lookup.ts';
-import type { Objects } from '../registry/objects.ts';
+import { type Lookup, served } from '../objects/lookup.ts';
+import type { Objects } from '../objects/objects.ts';
 import { ipAddressObject, isAllocated } from './ip-addresses.ts';
 
 /** The delay before a deleted IPAddress is recreated. One pass handles all deletions that happen during the delay. */

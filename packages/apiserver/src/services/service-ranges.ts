@@ -1,7 +1,7 @@
 import { getCondition, ServiceCIDR } from '@kubelab/api';
 import { attempt, oncePer, type Random } from '@kubelab/component-base';
 import { type IpFamily, splitList } from '@kubelab/component-base/ip';
-import type { Lookup } from '../registry/lookup.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import { IpRange } from './ip-range.ts';
 
 /**

@@ -9,12 +9,12 @@ import {
   successStatus,
 } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
-import type { Outcome } from '../core/messages.ts';
+import { served } from '../objects/lookup.ts';
 import { bodyAs } from '../registry/body.ts';
 import type { Call } from '../registry/call.ts';
 import { attributesOf } from '../registry/create.ts';
 import type { Registry } from '../registry/registry.ts';
-import { served } from '../registry/lookup.ts';
+import type { Outcome } from '../request/messages.ts';
 
 /** Handles POST to pods/x/binding or to bindings: assigns a pod to a node. A pod can only be bound once. */
 export async function bindPod(call: Call, registry: Registry): Promise<Outcome> {

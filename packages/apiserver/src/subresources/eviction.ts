@@ -15,16 +15,16 @@ import {
 } from '@kubelab/api';
 import { checkDeletionOptions } from '@kubelab/api/server';
 import { attempt, rfc3339 } from '@kubelab/component-base';
-import { Admission } from '../admission/plugin.ts';
-import type { Outcome } from '../core/messages.ts';
+import { Admission } from '../contracts/admission.ts';
 import { podOf } from '../kubelet/locate.ts';
+import { type Lookup, served } from '../objects/lookup.ts';
 import { bodyAs, isDryRun } from '../registry/body.ts';
 import { type Call, keyOfCall } from '../registry/call.ts';
 import { attributesOf } from '../registry/create.ts';
 import { checkPreconditions, deleteByKey } from '../registry/delete.ts';
-import { type Lookup, served } from '../registry/lookup.ts';
 import { ownersAfterUpdate, withManagedFields } from '../registry/ownership.ts';
 import type { Registry } from '../registry/registry.ts';
+import type { Outcome } from '../request/messages.ts';
 
 const DISRUPTED_PODS_MAX = 2000;
 const VERSIONS = ['policy/v1', 'policy/v1beta1'];

@@ -1,5 +1,5 @@
 import type { KubeObject, Scale } from '@kubelab/api';
-import { Admission, type Attributes } from '../admission/plugin.ts';
+import { Admission, type Attributes } from '../contracts/admission.ts';
 
 /** Converts an object to a Scale, and a changed Scale back to the object. */
 export interface ScaleView {

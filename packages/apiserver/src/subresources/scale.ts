@@ -19,18 +19,18 @@ import {
   trackUpdate,
 } from '@kubelab/api/server';
 import type { CacheEntry } from '../cache/entry.ts';
-import type { Outcome } from '../core/messages.ts';
-import { entryAs } from '../custom-resources/views.ts';
+import { served } from '../objects/lookup.ts';
+import { entryAs } from '../objects/views.ts';
 import { applyOptions } from '../registry/apply.ts';
 import { bodyAs, checkUnknown, withMetadata, patchOfBody } from '../registry/body.ts';
 import type { Call } from '../registry/call.ts';
 import { checkPlace } from '../registry/create.ts';
 import { checkName } from '../registry/identity.ts';
-import { served } from '../registry/lookup.ts';
 import { trackingOf, withManagedFields } from '../registry/ownership.ts';
 import { getObject } from '../registry/read.ts';
 import type { Registry } from '../registry/registry.ts';
 import { replace } from '../registry/replace.ts';
+import type { Outcome } from '../request/messages.ts';
 import { ScaleAdmission } from './scale-admission.ts';
 
 const REPLICAS_MAX = 2 ** 31 - 1;

@@ -11,15 +11,15 @@ import {
 } from '@kubelab/api';
 import { tokenSeconds } from '@kubelab/api/server';
 import { rfc3339 } from '@kubelab/component-base';
-import type { Attributes } from '../admission/plugin.ts';
 import type { KubernetesClaims, Named, ServiceAccountTokens } from '../authn/service-account.ts';
-import type { Outcome } from '../core/messages.ts';
+import type { Attributes } from '../contracts/admission.ts';
 import type { ApiServerFlags } from '../flags.ts';
+import type { Lookup } from '../objects/lookup.ts';
 import { bodyAs } from '../registry/body.ts';
 import type { Call } from '../registry/call.ts';
 import { attributesOf, checkPlace } from '../registry/create.ts';
-import type { Lookup } from '../registry/lookup.ts';
 import type { Registry } from '../registry/registry.ts';
+import type { Outcome } from '../request/messages.ts';
 
 const SECONDS_DEFAULT = 3600;
 /** The token lifetime that kubelets request. The value is deliberately unusual, so that other clients do not use it by chance. */

@@ -9,14 +9,14 @@ import {
   silentLogger,
 } from '@kubelab/component-base';
 import type { KubeObject, ResourceType } from '@kubelab/api';
-import { served } from '../registry/lookup.ts';
-import type { ApiRequest, ApiResponse, ClientCertificate, Peer } from '../core/messages.ts';
+import { wholeBody } from '../core/large-body.ts';
 import { type ApiServerFlags, FLAGS } from '../flags.ts';
+import { served } from '../objects/lookup.ts';
+import type { ApiRequest, ApiResponse, ClientCertificate, Peer } from '../request/messages.ts';
 import { ApiServer } from '../server.ts';
 import type { Store } from '../store/store.ts';
 import { fileWith } from './files.ts';
 import { MemoryStore } from './memory-store.ts';
-import { wholeBody } from '../core/large-body.ts';
 
 const { privateKey, publicKey } = generateKeyPairSync('ec', {
   namedCurve: 'P-256',

@@ -12,10 +12,10 @@ import { TRACE_HEADER, TRACE_LIMITS, type TraceStep } from '@kubelab/api/trace';
 import type { Clock } from '@kubelab/component-base';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { EventSource, OutEvent } from '../cache/watcher.ts';
-import type { ApiRequest } from '../core/messages.ts';
 import type { RequestInfo } from '../core/request-info.ts';
 import { textOf } from '../core/trace-note.ts';
 import type { User } from '../core/user.ts';
+import type { ApiRequest } from '../request/messages.ts';
 import type { TraceRing } from './ring.ts';
 
 const WRITES = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);

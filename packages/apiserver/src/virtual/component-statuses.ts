@@ -1,12 +1,12 @@
 import { errors, Lease } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base/errors';
 import { CacheEntry } from '../cache/entry.ts';
-import type { Outcome } from '../core/messages.ts';
+import type { Lookup } from '../objects/lookup.ts';
+import type { Objects } from '../objects/objects.ts';
+import { selectionOf } from '../objects/selection.ts';
 import type { Call } from '../registry/call.ts';
 import type { Handlers } from '../registry/dispatch.ts';
-import type { Lookup } from '../registry/lookup.ts';
-import type { Objects } from '../registry/objects.ts';
-import { selectionOf } from '../registry/selection.ts';
+import type { Outcome } from '../request/messages.ts';
 
 /**
  * Returns the handlers for `kubectl get componentstatuses`. They check etcd with a request, and the other components through their leader

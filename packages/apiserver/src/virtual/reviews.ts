@@ -6,16 +6,16 @@ import {
   type SubjectAccessReviewSpec,
   type TokenReview,
 } from '@kubelab/api';
-import type { Admission } from '../admission/plugin.ts';
-import type { Authenticator } from '../authn/authenticator.ts';
-import type { AccessRequest, UnionAuthorizer } from '../authz/authorizer.ts';
 import { fieldSelectorText, labelSelectorText } from '../authz/selectors.ts';
+import type { Admission } from '../contracts/admission.ts';
+import type { Authenticator } from '../contracts/authenticator.ts';
+import type { AccessRequest, UnionAuthorizer } from '../contracts/authorizer.ts';
 import { authenticated, type User, userInfo } from '../core/user.ts';
-import type { Outcome } from '../core/messages.ts';
 import { objectOfBody } from '../registry/body.ts';
-import { attributesOf } from '../registry/create.ts';
 import type { Call } from '../registry/call.ts';
+import { attributesOf } from '../registry/create.ts';
 import type { Handlers } from '../registry/dispatch.ts';
+import type { Outcome } from '../request/messages.ts';
 import { type ReviewKind, reviewProblems } from './review-problems.ts';
 
 /** Handlers for reviews, which are evaluated and returned but never stored. */

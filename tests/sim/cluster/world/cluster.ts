@@ -17,7 +17,7 @@ import {
 } from '@kubelab/lab/plan';
 import { testPlan } from '@kubelab/lab/testing';
 import { scheduler } from '@kubelab/scheduler/member';
-import type { Peer } from '../../../../packages/apiserver/src/core/messages.ts';
+import type { Peer } from '../../../../packages/apiserver/src/request/messages.ts';
 import { KubeApiService } from '../../../../packages/apiserver/src/grpc/listener.ts';
 import { ApiNetwork } from './api-connection.ts';
 import { Etcd } from './etcd.ts';

@@ -9,8 +9,8 @@ import {
   type PodTemplateSpec,
   semanticEqual,
 } from '@kubelab/api';
-import type { Lookup } from '../../registry/lookup.ts';
-import { type AdmissionPlugin, type Attributes, isCore, refused } from '../plugin.ts';
+import { type AdmissionPlugin, type Attributes, isCore, refused } from '../../contracts/admission.ts';
+import type { Lookup } from '../../objects/lookup.ts';
 import type { PodLike, Violation } from './check.ts';
 import { detailText, reasonText, violationsOf } from './evaluate.ts';
 import type { PodSecurityMetrics } from './metrics.ts';

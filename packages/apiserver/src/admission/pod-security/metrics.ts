@@ -1,5 +1,5 @@
 import { KUBERNETES_MINOR, type MetricFamily, Tally } from '@kubelab/component-base';
-import { type Attributes, isCore } from '../plugin.ts';
+import { type Attributes, isCore } from '../../contracts/admission.ts';
 import type { LevelVersion, Policy } from './policy.ts';
 
 /** Counts the decisions and exemptions of Pod Security admission, with upstream's names and labels. */

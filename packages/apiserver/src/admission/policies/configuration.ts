@@ -8,7 +8,7 @@ import {
   type ValidatingAdmissionPolicy,
   type ValidatingAdmissionPolicyBinding,
 } from '@kubelab/api';
-import { type AdmissionPlugin, shownName } from '../plugin.ts';
+import { type AdmissionPlugin, shownName } from '../../contracts/admission.ts';
 import { webhookErrors } from '../webhooks/validate.ts';
 import {
   mutatingBindingErrors,

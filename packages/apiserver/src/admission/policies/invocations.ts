@@ -12,10 +12,10 @@ import {
 } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
-import type { Authorizer } from '../../authz/authorizer.ts';
-import type { AdmissionMetrics } from '../metrics.ts';
+import type { Attributes } from '../../contracts/admission.ts';
+import type { Authorizer } from '../../contracts/authorizer.ts';
 import { matchedAs, type MatchingDeps, matchRules } from '../matching.ts';
-import type { Attributes } from '../plugin.ts';
+import type { AdmissionMetrics } from '../metrics.ts';
 
 export interface PolicyDeps extends MatchingDeps {
   readonly authorizer: Authorizer;

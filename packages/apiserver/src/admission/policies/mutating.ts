@@ -7,13 +7,13 @@ import {
 import { applyServerSide, atomicPaths, conformObject, isFailedTest, jsonPatch } from '@kubelab/api/server';
 import { COST_PER_OBJECT_MAX, toJson } from '@kubelab/cel';
 import { errorMessage } from '@kubelab/component-base';
-import type { Authorizer } from '../../authz/authorizer.ts';
+import { type AdmissionPlugin, type Attributes, refused } from '../../contracts/admission.ts';
+import type { Authorizer } from '../../contracts/authorizer.ts';
+import type { Repeats } from '../../contracts/round.ts';
+import { changeThrough, viewAs } from '../equivalents.ts';
 import { conditionsHold, ExpressionInput } from '../expressions.ts';
 import { isExemptFromPolicies, namespaceOf } from '../matching.ts';
-import { changeThrough, viewAs } from '../equivalents.ts';
 import type { AdmissionMetrics } from '../metrics.ts';
-import type { Repeats } from '../round.ts';
-import { type AdmissionPlugin, type Attributes, refused } from '../plugin.ts';
 import { type CompiledMutation, compiledMutation } from './compile.ts';
 import { type Invocation, invocationsFor, type Misconfigured, type PolicyDeps } from './invocations.ts';
 

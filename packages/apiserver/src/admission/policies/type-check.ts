@@ -18,10 +18,10 @@ import {
   structOf,
   TIMESTAMP,
 } from '@kubelab/cel';
+import type { AdmissionPlugin } from '../../contracts/admission.ts';
 import { celTypeOf } from '../../custom-resources/cel-types.ts';
-import type { Storage } from '../../registry/create-storage.ts';
+import type { Storage } from '../../objects/storage.ts';
 import { environmentOf, type ExpressionScope } from '../expressions.ts';
-import type { AdmissionPlugin } from '../plugin.ts';
 
 /** Upstream's limit on the number of kinds that are checked for one policy. */
 const KINDS_MAX = 10;

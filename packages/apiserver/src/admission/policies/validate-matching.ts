@@ -16,7 +16,7 @@ import {
 import { optionalOneOf, validateLabelSelector } from '@kubelab/api/server';
 import { type Environment, formatType } from '@kubelab/cel';
 import { attempt } from '@kubelab/component-base';
-import { expressionProblems } from '../../expression-problems.ts';
+import { expressionProblems } from '../../core/expression-problems.ts';
 
 const CONDITIONS_MAX = 64;
 const OPERATIONS = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE'];

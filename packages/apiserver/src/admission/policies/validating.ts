@@ -7,11 +7,11 @@ import {
 import type { ServedResource } from '@kubelab/api/server';
 import { COST_PER_OBJECT_MAX, EvaluationError, type Program, type Variables } from '@kubelab/cel';
 import { errorMessage } from '@kubelab/component-base';
-import { compileProblem, conditionsHold, ExpressionInput, OutOfBudgetError } from '../expressions.ts';
+import { type AdmissionPlugin, type Attributes, refused } from '../../contracts/admission.ts';
 import { viewAs } from '../equivalents.ts';
-import type { AdmissionMetrics } from '../metrics.ts';
+import { compileProblem, conditionsHold, ExpressionInput, OutOfBudgetError } from '../expressions.ts';
 import { isExemptFromPolicies, namespaceOf } from '../matching.ts';
-import { type AdmissionPlugin, type Attributes, refused } from '../plugin.ts';
+import type { AdmissionMetrics } from '../metrics.ts';
 import { type CompiledValidation, compiledValidation } from './compile.ts';
 import { invocationsFor, type PolicyDeps } from './invocations.ts';
 

@@ -7,17 +7,17 @@ import {
 } from '@kubelab/api';
 import { jsonPatch } from '@kubelab/api/server';
 import { type Clock, errorMessage, type Random } from '@kubelab/component-base';
-import type { Authorizer } from '../../authz/authorizer.ts';
-import { isExempt, type MatchingDeps } from '../matching.ts';
+import type { AdmissionPlugin, Attributes } from '../../contracts/admission.ts';
+import type { Authorizer } from '../../contracts/authorizer.ts';
+import type { WebhookCredentials } from '../../outbound/credentials.ts';
+import type { WebhookClient } from '../../outbound/webhook-client.ts';
 import { changeThrough } from '../equivalents.ts';
-import type { AdmissionPlugin, Attributes } from '../plugin.ts';
+import { isExempt, type MatchingDeps } from '../matching.ts';
+import type { RejectionCause, AdmissionMetrics } from '../metrics.ts';
 import { CallError, callWebhook, Denial } from './call.ts';
-import type { WebhookClient } from './client.ts';
-import type { WebhookCredentials } from './credentials.ts';
 import { type Hook, hooksOf, matchingView } from './hook.ts';
 import { takeBackManagedFields, wholeObject } from './managed-fields.ts';
 import { timeLeftMs } from './time-left.ts';
-import type { RejectionCause, AdmissionMetrics } from '../metrics.ts';
 
 export interface WebhookDeps extends MatchingDeps {
   readonly authorizer: Authorizer;

@@ -1,13 +1,13 @@
 import { type ApiError, apiErrorFrom, errors, qualifiedNameErrors, type Status } from '@kubelab/api';
 import { parseExactJson } from '@kubelab/api/server';
 import { type Clock, errorMessage, type Random } from '@kubelab/component-base';
-import type { Attributes } from '../plugin.ts';
-import type { WebhookClient } from './client.ts';
-import type { WebhookCredentials } from './credentials.ts';
+import type { Attributes } from '../../contracts/admission.ts';
+import type { WebhookCredentials } from '../../outbound/credentials.ts';
+import { ResponseError } from '../../outbound/response-error.ts';
+import type { WebhookClient } from '../../outbound/webhook-client.ts';
 import type { AnyWebhook } from './hook.ts';
-import { ResponseError } from './response-error.ts';
-import { timeLeftMs } from './time-left.ts';
 import { decodingProblem, reviewOf, reviewVersion, verified } from './review.ts';
+import { timeLeftMs } from './time-left.ts';
 
 const TIMEOUT_SECONDS = 10;
 const CODE_MAX = 999;

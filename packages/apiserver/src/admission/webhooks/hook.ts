@@ -1,11 +1,11 @@
 import type { MutatingWebhook, ValidatingWebhook } from '@kubelab/api';
-import { compileAll, environmentOf, conditionsHold, ExpressionInput } from '../expressions.ts';
-import { viewAs } from '../equivalents.ts';
-import { matchedAs, type MatchingDeps, namespaceOf } from '../matching.ts';
-import { type Attributes, refused } from '../plugin.ts';
-import type { AdmissionMetrics } from '../metrics.ts';
-import type { Authorizer } from '../../authz/authorizer.ts';
 import { errorMessage, oncePer } from '@kubelab/component-base';
+import { type Attributes, refused } from '../../contracts/admission.ts';
+import type { Authorizer } from '../../contracts/authorizer.ts';
+import { viewAs } from '../equivalents.ts';
+import { compileAll, environmentOf, conditionsHold, ExpressionInput } from '../expressions.ts';
+import { matchedAs, type MatchingDeps, namespaceOf } from '../matching.ts';
+import type { AdmissionMetrics } from '../metrics.ts';
 
 export type AnyWebhook = (MutatingWebhook | ValidatingWebhook) &
   Partial<Pick<MutatingWebhook, 'reinvocationPolicy'>>;

@@ -1,8 +1,8 @@
 /** Webhooks see `metadata.managedFields` and may change them, although the server keeps them separate from the object during a write. */
 import { type KubeObject, semanticEqual } from '@kubelab/api';
 import { areSoundEntries, isObject } from '@kubelab/api/server';
+import type { Attributes } from '../../contracts/admission.ts';
 import { withManagedFields } from '../../registry/ownership.ts';
-import type { Attributes } from '../plugin.ts';
 
 const INVALID =
   '.metadata.managedFields was in an invalid state after admission; ' +

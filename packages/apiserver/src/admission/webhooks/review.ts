@@ -1,11 +1,11 @@
 /** Builds `AdmissionReview` requests and validates the responses, in each version that webhooks can use. */
 import type { Status } from '@kubelab/api';
-import type { Attributes } from '../plugin.ts';
+import type { Attributes } from '../../contracts/admission.ts';
+import { REVIEW_VERSIONS } from '../../core/review-version.ts';
 import { admissionRequest } from '../request.ts';
 import { wholeObject } from './managed-fields.ts';
 
 const GROUP = 'admission.k8s.io';
-export const REVIEW_VERSIONS = ['v1', 'v1beta1'];
 
 export interface ReviewResponse {
   readonly uid?: string;

@@ -1,6 +1,6 @@
 import { errors } from '@kubelab/api';
 import { type Clock, parseDuration } from '@kubelab/component-base';
-import type { Attributes } from '../plugin.ts';
+import type { Attributes } from '../../contracts/admission.ts';
 
 const REQUEST_MS_MAX = 60_000;
 const TIMED_OUT =

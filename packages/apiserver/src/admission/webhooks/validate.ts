@@ -8,11 +8,11 @@ import {
   validateEach,
 } from '@kubelab/api';
 import { optionalOneOf } from '@kubelab/api/server';
+import { REVIEW_VERSIONS } from '../../core/review-version.ts';
+import { clientConfigErrors, reviewVersionErrors } from '../../outbound/client-config.ts';
 import { environmentOf } from '../expressions.ts';
 import { conditionErrors, ruleErrors, selectorErrors } from '../policies/validate-matching.ts';
-import { clientConfigErrors, reviewVersionErrors } from './client-config.ts';
 import type { AnyWebhook } from './hook.ts';
-import { REVIEW_VERSIONS } from './review.ts';
 
 const SIDE_EFFECTS = ['None', 'NoneOnDryRun'];
 const TIMEOUT_DEFAULT_SECONDS = 10;

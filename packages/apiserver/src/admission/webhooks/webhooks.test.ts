@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { EndpointSlice } from '@kubelab/api';
-import { served } from '../../registry/lookup.ts';
+import { served } from '../../objects/lookup.ts';
 import { fileWith } from '../../testing/files.ts';
 import { Harness } from '../../testing/harness.ts';
 import { patch, type Respond, WebhookServer } from '../../testing/webhook-server.ts';

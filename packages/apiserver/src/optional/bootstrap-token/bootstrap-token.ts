@@ -1,8 +1,8 @@
 import { timingSafeEqual } from 'node:crypto';
 import { Secret } from '@kubelab/api';
 import type { Clock } from '@kubelab/component-base';
-import type { Lookup } from '../../registry/lookup.ts';
-import type { FoundToken, TokenAuthenticator } from '../../authn/authenticator.ts';
+import type { FoundToken, TokenAuthenticator } from '../../contracts/authenticator.ts';
+import type { Lookup } from '../../objects/lookup.ts';
 
 const GROUP = 'system:bootstrappers';
 const SHAPE = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;

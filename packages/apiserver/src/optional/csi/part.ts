@@ -6,7 +6,7 @@
  * `api/src/kinds/storage/`.
  */
 import { CSIDriver, PersistentVolume, PersistentVolumeClaim, type Pod, type Volume } from '@kubelab/api';
-import type { Lookup } from '../../registry/lookup.ts';
+import type { Lookup } from '../../objects/lookup.ts';
 import type { OptionalPart } from '../part.ts';
 
 /** The CSI drivers that have replaced built-in volume types. */

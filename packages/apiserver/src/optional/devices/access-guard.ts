@@ -13,10 +13,15 @@ import {
   type ResourceClaimTemplate,
   semanticEqual,
 } from '@kubelab/api';
-import { type Attributes, shownName } from '../../admission/plugin.ts';
-import { type AccessRequest, type Authorizer, forbiddenError, permission } from '../../authz/authorizer.ts';
+import { type Attributes, shownName } from '../../contracts/admission.ts';
+import {
+  type AccessRequest,
+  type Authorizer,
+  forbiddenError,
+  permission,
+} from '../../contracts/authorizer.ts';
 import { serviceAccountOf, type User } from '../../core/user.ts';
-import type { Lookup } from '../../registry/lookup.ts';
+import type { Lookup } from '../../objects/lookup.ts';
 
 const ADMIN_LABEL = 'resource.kubernetes.io/admin-access';
 const NODE_NAME = 'authentication.kubernetes.io/node-name';

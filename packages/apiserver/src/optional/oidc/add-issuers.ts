@@ -1,8 +1,8 @@
 import { errorMessage, UsageError } from '@kubelab/component-base';
-import { parse } from '../../parse-yaml.ts';
-import type { Authenticator } from '../../authn/authenticator.ts';
 import type { Context } from '../../context.ts';
+import type { Authenticator } from '../../contracts/authenticator.ts';
 import { followFile, ofFlag, readIfGiven, readText } from '../../flag-files.ts';
+import { parse } from '../../parse-yaml.ts';
 import type { OidcFlags } from './flags.ts';
 import { type Authentication, authenticationOf } from './jwt-config.ts';
 import type { JwtIssuer } from './jwt-issuer.ts';

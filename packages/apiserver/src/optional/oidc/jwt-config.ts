@@ -1,5 +1,5 @@
 import { fieldErrorsMessage, invalid } from '@kubelab/api';
-import type { AnonymousRule } from '../../authn/authenticator.ts';
+import type { AnonymousRule } from '../../contracts/authenticator.ts';
 import { checkConfiguration, type Shape } from '../../core/unknown-fields.ts';
 import type { JwtIssuer } from './jwt-issuer.ts';
 import { issuerProblems } from './jwt-problems.ts';

@@ -3,7 +3,7 @@ import { duplicate, type FieldError, invalid, required, tooMany, unique, withPat
 import { certificateOfDer, pemBlocks } from '@kubelab/api/x509';
 import { DYN, Environment, mapOf, STRING } from '@kubelab/cel';
 import { attempt } from '@kubelab/component-base';
-import { expressionProblems } from '../../expression-problems.ts';
+import { expressionProblems } from '../../core/expression-problems.ts';
 import type { ClaimOrExpression, JwtIssuer } from './jwt-issuer.ts';
 
 const ISSUERS_MAX = 64;

@@ -1,8 +1,8 @@
 import { errors } from '@kubelab/api';
 import { percentDecoded } from '@kubelab/component-base/text';
-import { headerValues } from '../../core/header-values.ts';
-import type { ApiRequest } from '../../core/messages.ts';
 import type { User } from '../../core/user.ts';
+import { headerValues } from '../../request/header-values.ts';
+import type { ApiRequest } from '../../request/messages.ts';
 import type { RequestHeaderFlags } from './flags.ts';
 
 /**

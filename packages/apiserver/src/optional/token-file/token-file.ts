@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
+import type { FoundToken, TokenAuthenticator } from '../../contracts/authenticator.ts';
 import type { User } from '../../core/user.ts';
-import type { FoundToken, TokenAuthenticator } from '../../authn/authenticator.ts';
 
 /**
  * Authenticates the tokens in `--token-auth-file`, whose lines have the form `token,user,uid,"group1,group2"`. If a line is invalid, throws

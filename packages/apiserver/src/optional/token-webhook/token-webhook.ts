@@ -1,10 +1,10 @@
 import type { TokenReview } from '@kubelab/api';
 import type { Clock, Logger } from '@kubelab/component-base';
 import { hash } from 'node:crypto';
-import type { FoundToken, TokenAuthenticator } from '../../authn/authenticator.ts';
-import { JsonClient, remoteOfFile } from '../../authn/json-client.ts';
+import type { FoundToken, TokenAuthenticator } from '../../contracts/authenticator.ts';
 import type { ReviewVersion } from '../../core/review-version.ts';
 import { ofFlag } from '../../flag-files.ts';
+import { JsonClient, remoteOfFile } from '../../outbound/json-client.ts';
 
 const TIMEOUT_MS = 30_000;
 const ANSWERS_MAX = 10_000;

@@ -4,12 +4,12 @@ import type { WebhookClientConfig } from '@kubelab/api';
 import { parseExactJson } from '@kubelab/api/server';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
-import type { Credentials } from '../../authn/json-client.ts';
-import { readAnswer } from '../../read-answer.ts';
 import { SERVICE_PORT_DEFAULT } from './client-config.ts';
 import type { WebhookCredentials } from './credentials.ts';
+import type { Credentials } from './json-client.ts';
+import { readAnswer } from './read-answer.ts';
 import { responseError } from './response-error.ts';
-import { type DialService, ServiceAgent, TrustingAgent } from '../../services/service-agent.ts';
+import { type DialService, ServiceAgent, TrustingAgent } from './service-agent.ts';
 
 const ANSWER_BYTES_MAX = 3 * 1024 * 1024;
 const AGENTS_MAX = 200;

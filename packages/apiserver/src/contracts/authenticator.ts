@@ -1,8 +1,8 @@
 import { errors } from '@kubelab/api';
 import { attempt, type Clock, type MetricFamily } from '@kubelab/component-base';
-import type { ApiRequest, ClientCertificate } from '../core/messages.ts';
 import { anonymous, authenticated, type User } from '../core/user.ts';
-import { bearerToken } from './bearer.ts';
+import { bearerToken } from '../request/bearer.ts';
+import type { ApiRequest, ClientCertificate } from '../request/messages.ts';
 
 /** Identifies users by one kind of token. Returns undefined if the token is of another kind or invalid. */
 export interface TokenAuthenticator {

@@ -6,7 +6,6 @@ import { Freshness, NotFreshError } from '../cache/freshness.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
 import { inOwnForm } from '../cache/upstream-values.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
-import { entryAs, isStoredInOldVersion, toStored } from '../custom-resources/views.ts';
 import {
   type KeyValue,
   type LeaseId,
@@ -16,6 +15,7 @@ import {
   type StoreOp,
 } from '../store/store.ts';
 import type { RequestTracer } from '../trace/request-tracer.ts';
+import { entryAs, isStoredInOldVersion, toStored } from './views.ts';
 
 /** The change that an update makes, decided from the object's current state. */
 export type Change =

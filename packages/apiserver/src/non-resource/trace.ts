@@ -1,12 +1,12 @@
 import { errors } from '@kubelab/api';
 import { TRACE_LIMITS, TRACES_PATH, type TraceRingPart, type TraceStep } from '@kubelab/api/trace';
 import { attempt, type Clock } from '@kubelab/component-base';
-import { type Authorizer, permission } from '../authz/authorizer.ts';
+import { type Authorizer, permission } from '../contracts/authorizer.ts';
 import { noteOf, textOf } from '../core/trace-note.ts';
 import type { User } from '../core/user.ts';
-import type { NonResourceRoute } from '../non-resource/handler.ts';
 import { jsonBody } from '../respond/body.ts';
-import type { TraceRing } from './ring.ts';
+import type { TraceRing } from '../trace/ring.ts';
+import type { NonResourceRoute } from './handler.ts';
 
 const SERVICES = { group: '', resource: 'services', kind: 'Service' } as const;
 

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import type { User } from '../core/user.ts';
-import type { Amendment } from '../registry/objects.ts';
+import type { Amendment } from '../objects/objects.ts';
 import type { RequestTracer } from '../trace/request-tracer.ts';
 import { Round } from './round.ts';
 

@@ -1,7 +1,12 @@
 /** All resources that this server serves: the built-in ones, and custom resources that are added at run time. */
 import { groupVersion } from '@kubelab/api';
-import { addDefinition, removeDefinition, type ServedResource } from '@kubelab/api/server';
-import type { ServedKind } from './served-kind.ts';
+import { addDefinition, type Definition, removeDefinition, type ServedResource } from '@kubelab/api/server';
+
+export interface ServedKind {
+  readonly resources: readonly ServedResource[];
+  /** The kind's schema definitions, keyed by name. Code that registers them in the schema table must also unregister them. */
+  readonly definitions: ReadonlyMap<string, () => Definition>;
+}
 
 export class Served {
   readonly #builtIn: readonly ServedResource[];

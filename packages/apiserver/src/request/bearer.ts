@@ -1,5 +1,5 @@
 import { errors } from '@kubelab/api';
-import type { ApiRequest } from '../core/messages.ts';
+import type { ApiRequest } from './messages.ts';
 
 const TOKEN_LENGTH_MAX = 16 * 1024;
 export const BEARER_PROTOCOL = 'base64url.bearer.authorization.k8s.io.';

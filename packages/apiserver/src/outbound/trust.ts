@@ -14,7 +14,7 @@ import {
   type PeerCertificate,
   type TLSSocket,
 } from 'node:tls';
-import { certificatesIn } from '../http/peer.ts';
+import { certificatesIn } from '../core/certificates.ts';
 
 const SELF_SIGNED = 'DEPTH_ZERO_SELF_SIGNED_CERT';
 const HANDSHAKE_TIMEOUT_MS = 10_000;

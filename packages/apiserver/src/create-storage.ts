@@ -1,30 +1,20 @@
 import { Event, Pod } from '@kubelab/api';
 import { resources } from '@kubelab/api/server';
-import type { Context } from '../context.ts';
-import { withOwnRules } from '../custom-resources/definition-rules.ts';
-import { Served } from '../custom-resources/served.ts';
-import type { ApiServerFlags } from '../flags.ts';
-import { METRICS_RESOURCES } from '../metrics-api/kinds.ts';
-import { PARTS } from '../optional/parts.ts';
-import { sharedLease } from '../store/shared-lease.ts';
-import type { Store } from '../store/store.ts';
-import { withStoredVersions } from '../versions/built-in.ts';
-import { GatedRules } from '../versions/gated-rules.ts';
-import { enabledResources } from '../versions/runtime-config.ts';
-import { Lookup, served as servedBuiltIn } from './lookup.ts';
-import { Objects } from './objects.ts';
-import { BY_NODE } from './selection.ts';
-
-export interface Storage {
-  readonly store: Store;
-  /** Reads objects from the cache, and writes them to the store. */
-  readonly objects: Objects;
-  /** Typed reads from the same cache. */
-  readonly lookup: Lookup;
-  /** The resources that are currently served, both built-in and custom. */
-  readonly served: Served;
-  readonly gated: GatedRules;
-}
+import type { Context } from './context.ts';
+import { withOwnRules } from './custom-resources/definition-rules.ts';
+import type { ApiServerFlags } from './flags.ts';
+import { METRICS_RESOURCES } from './metrics-api/kinds.ts';
+import { Lookup, served as servedBuiltIn } from './objects/lookup.ts';
+import { Objects } from './objects/objects.ts';
+import { BY_NODE } from './objects/selection.ts';
+import { Served } from './objects/served.ts';
+import type { Storage } from './objects/storage.ts';
+import { PARTS } from './optional/parts.ts';
+import { sharedLease } from './store/shared-lease.ts';
+import type { Store } from './store/store.ts';
+import { withStoredVersions } from './versions/built-in.ts';
+import { GatedRules } from './versions/gated-rules.ts';
+import { enabledResources } from './versions/runtime-config.ts';
 
 /**
  * Writes to these API groups need an authorization check that is implemented in an optional part. If that part is missing, the groups are

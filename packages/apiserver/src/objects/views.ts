@@ -5,7 +5,7 @@ import { errorMessage } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { CacheEntry, encodeForStore } from '../cache/entry.ts';
 import { Change, type EventSource, type OutEvent, type WatchEnd } from '../cache/watcher.ts';
-import type { Outcome } from '../core/messages.ts';
+import type { Outcome } from '../request/messages.ts';
 
 /** A cache of the conversion results that did not need a webhook, keyed by entry and then by target schema. */
 const views = new WeakMap<CacheEntry, Map<string, CacheEntry>>();

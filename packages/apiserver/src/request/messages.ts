@@ -3,7 +3,7 @@ import type { KubeList, KubeObject } from '@kubelab/api';
 import type { TablePrinter } from '@kubelab/api/server';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { EventSource, OutEvent } from '../cache/watcher.ts';
-import type { LargeBody } from './large-body.ts';
+import type { LargeBody } from '../core/large-body.ts';
 
 /** A request in the form that both listeners produce. Tests create it directly. */
 export interface ApiRequest {

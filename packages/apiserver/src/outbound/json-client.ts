@@ -3,7 +3,7 @@ import { Agent, request as httpsRequest } from 'node:https';
 import type { Clock } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, http } from '@kubelab/component-base/http';
 import { parse } from '../parse-yaml.ts';
-import { readAnswer } from '../read-answer.ts';
+import { readAnswer } from './read-answer.ts';
 
 /** The URL and credentials of a token or authorization webhook, from a kubeconfig's current context. */
 export interface Remote extends Credentials {

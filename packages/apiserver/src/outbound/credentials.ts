@@ -1,6 +1,6 @@
 /** The credentials that are sent to admission webhooks, from the kubeconfig that a `WebhookAdmissionConfiguration` names. */
 import { dirname, isAbsolute, resolve } from 'node:path';
-import { type Credentials, credentialsOf, readKubeconfig } from '../../authn/json-client.ts';
+import { type Credentials, credentialsOf, readKubeconfig } from './json-client.ts';
 
 /** Returns the credentials for a webhook's URL, if there are any. */
 export type WebhookCredentials = (url: URL) => Credentials | undefined;
