@@ -118,7 +118,6 @@ apiserver/admission:
   RuntimeClass: overhead scheduling
   Scheduling: nodeSelector tolerations
   ServiceAccount: automountServiceAccountToken imagePullSecrets
-  ServiceReference: name namespace path port
   StorageClass: allowVolumeExpansion
   TypeChecking: expressionWarnings
   ValidatingAdmissionPolicyBindingSpec: matchResources paramRef policyName validationActions
@@ -129,7 +128,6 @@ apiserver/admission:
   ValidatingWebhookConfiguration: webhooks
   Validation: expression message messageExpression reason
   Variable: expression name
-  WebhookClientConfig: caBundle service url
 
 apiserver/aggregation:
   APIServiceCondition: lastTransitionTime message reason status type
@@ -190,6 +188,10 @@ apiserver/flow-control:
   ResourcePolicyRule: apiGroups clusterScope namespaces resources verbs
   ServiceAccountSubject: name namespace
   UserSubject: name
+
+apiserver/outbound:
+  ServiceReference: name namespace path port
+  WebhookClientConfig: caBundle service url
 
 apiserver/services:
   IPAddressSpec: parentRef

@@ -1,7 +1,7 @@
 import type { PolicyRule } from '@kubelab/api';
 import { hasOrAll, pathMatches } from '@kubelab/api/rbac';
 
-export { hasOrAll, pathMatches, ruleAllows } from '@kubelab/api/rbac';
+export { ruleAllows } from '@kubelab/api/rbac';
 
 /** An RBAC rule. The privilege escalation check uses this type too. */
 export type Rule = PolicyRule;
