@@ -10,6 +10,7 @@ import { modeTests } from './tidy/modes.ts';
 import { importsOf, readSourceFiles, sourceFile } from './tidy/source-files.ts';
 import {
   circles,
+  importsOfCompatibilityCode,
   importsOfOptionalParts,
   mainsThatDoMore,
   spreadsOfLiterals,
@@ -65,6 +66,14 @@ const everything = readSourceFiles(ROOT);
 const files = everything.filter(({ path }) => /^packages\/[^/]+\/src\//.test(path));
 const sources = files.filter(({ isTest }) => !isTest);
 
+/** The files that the packages export. */
+const entryFiles = readdirSync(PACKAGES).flatMap((pkg) => {
+  const { exports } = JSON.parse(readFileSync(join(PACKAGES, pkg, 'package.json'), 'utf8')) as {
+    exports: Record<string, string>;
+  };
+  return Object.values(exports).map((path) => join('packages', pkg, path));
+});
+
 function packageOf(specifier: string): string | undefined {
   if (specifier.startsWith('raft-consensus')) return 'raft-consensus';
   return /^@kubelab\/([^/]+)/.exec(specifier)?.[1];
@@ -107,14 +116,15 @@ suite('tidy', () => {
     assert.deepEqual(wrong, []);
   });
 
-  test('package.json exports contain no wildcards', () => {
-    const wrong = readdirSync(PACKAGES).filter((pkg) => {
-      const { exports } = JSON.parse(readFileSync(join(PACKAGES, pkg, 'package.json'), 'utf8')) as {
-        exports: object;
-      };
-      return Object.keys(exports).some((entry) => entry.includes('*'));
-    });
-    assert.deepEqual(wrong, []);
+  test('package.json exports no files by wildcard', () => {
+    assert.deepEqual(
+      entryFiles.filter((path) => path.includes('*')),
+      [],
+    );
+  });
+
+  test('compatibility code is imported only by entry files, other compatibility code and tests', () => {
+    assert.deepEqual(importsOfCompatibilityCode(files, entryFiles), []);
   });
 
   test('there are no import cycles, including type-only imports', () => {
