@@ -77,5 +77,5 @@ jobs:
       - run: command -v kubectl || brew install kubernetes-cli
       - run: ./kubelab version
       - run: npm test
-      - run: npm run test:e2e -- tests/hollow.e2e tests/light.e2e
+      - run: npm run test:e2e -- tests/lab/hollow.e2e tests/lab/light.e2e
         if: ${{ !cancelled() }}

@@ -5,14 +5,14 @@ import { Summary } from './summary.ts';
 function afterSkip(env: NodeJS.ProcessEnv, reason: string) {
   const summary = new Summary(env);
   summary.pass();
-  summary.skip('tests/docker.e2e.test.ts', 'a lab of containers', reason);
+  summary.skip('tests/lab/docker.e2e.test.ts', 'a lab of containers', reason);
   return summary;
 }
 
 test('a skipped test is listed with its reason', () => {
   const summary = afterSkip({}, 'docker is not installed');
   assert.deepEqual(summary.lines(), [
-    'skipped  tests/docker.e2e.test.ts: a lab of containers: docker is not installed',
+    'skipped  tests/lab/docker.e2e.test.ts: a lab of containers: docker is not installed',
     '1 passed, 0 failed, 1 skipped',
   ]);
   assert.ok(summary.hasPassed);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Harness } from './testing/harness.ts';
 import { prepare, Sequence, type Server } from './testing/writes/sequence.ts';
 
-// `tests/writes.long.test.ts` sends such writes to Kubernetes too, and compares the results.
+// `tests/writes/writes.long.test.ts` sends such writes to Kubernetes too, and compares the results.
 test('generated writes to every kind never get a server error', async (t) => {
   const api = await Harness.start({ flags: { 'service-node-port-range': '30000-30100' } });
   t.after(() => api.stop());

@@ -1,4 +1,4 @@
-/** The cases that need real containers are in tests/why-scan.long.test.ts. */
+/** The cases that need real containers are in tests/why/why-scan.long.test.ts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseLabelSelector } from '@kubelab/api/labels';

@@ -26,7 +26,7 @@ import { diagnose, explain, renderExplanation } from './explain.ts';
 import type { Facts } from './facts.ts';
 import { NODES, PODS } from './kinds.ts';
 
-/** These tests use pods and events from a real kubelet. Cases that need containers or controllers are in tests/why.long.test.ts. */
+/** These tests use pods and events from a real kubelet. Cases that need containers or controllers are in tests/why/why.long.test.ts. */
 suite('explaining why a pod is not running', () => {
   let node: TestKubelet;
   const runtime = new HollowRuntime({ clock: realClock, podCidr: () => '10.244.1.0/24' });

@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { Node } from '@kubelab/api';
+import { waitForTurn } from '@kubelab/component-base/testing';
+import { startEnvtest } from '../support/envtest.ts';
+import { install, pack, runIn } from '../support/package.ts';
+import { readRecording } from '../support/recording.ts';
+
+// Wait for other tests that build the package, because `npm pack` writes to the checkout's `dist`.
+await waitForTurn('built package');
+
+suite('the installed package', { timeout: 600_000 }, () => {
+  let folder = '';
+  const run = (command: string, args: readonly string[]) => runIn(folder, [command, ...args]);
+
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'kubelab-package-'));
+    await install(folder, await pack(folder));
+  });
+  after(() => rm(folder, { recursive: true, force: true }));
+
+  test('createLab starts, controls, records and removes a lab', async () => {
+    await writeFile(
+      join(folder, 'lab.js'),
+      `import { createLab } from 'kubelab';
+       const lab = await createLab({ driver: 'hollow', record: 'run.html' });
+       await lab.kill('node-1');
+       const { members } = await lab.status();
+       console.log(members.find(({ name }) => name === 'node-1').state, lab.kubeconfig !== '');
+       await lab.down();`,
+    );
+    assert.equal((await run('node', ['lab.js'])).trim(), 'down true');
+    const { faults, history } = await readRecording(join(folder, 'run.html'));
+    assert.deepEqual([faults.map(({ members }) => members), history.last > 1], [[['node-1']], true]);
+  });
+
+  test("the project's scripts keep their own Node.js", async () => {
+    const inScript = await run('npm', ['exec', '--call', 'node -p process.execPath']);
+    assert.equal(inScript, await run('node', ['-p', 'process.execPath']));
+  });
+
+  test('the library loads without getBuiltinModule, which Node 18 lacks', async () => {
+    const script = "delete process.getBuiltinModule; console.log(typeof (await import('kubelab')).createLab)";
+    assert.equal((await run('node', ['--input-type=module', '-e', script])).trim(), 'function');
+  });
+
+  test("the installed package's envtest binaries run a cluster", async (t) => {
+    const words = [`XDG_CACHE_HOME=${folder}/cache`, join('node_modules', '.bin', 'kubelab'), 'envtest'];
+    const { admin } = await startEnvtest(t, (await run('env', [...words, '--controllers'])).trimEnd());
+    assert.equal((await admin.list(Node)).items.length, 1);
+  });
+
+  test('the installed kubelab command runs the components, and shows the name "kubelab" in help and completions', async () => {
+    const command = join('node_modules', '.bin', 'kubelab');
+    assert.match(await run(command, ['etcd-lite', '--help']), /^Usage: kubelab etcd-lite/);
+    assert.match(await run(command, ['completion', 'fish']), /^complete -c kubelab/m);
+    assert.match(await run(command, ['labs']), /no labs/);
+    assert.match(await run(command, ['demo', '--print']), /kind: Ingress[^]*front\.mjs: \|[^]*<\/html>/);
+    assert.match(await run(command, ['learn']), /^labels +0\/\d/m);
+    assert.ok(
+      existsSync(
+        join(folder, 'node_modules/kubelab/dist/lesson-sources/packages/api/src/selectors/labels.ts'),
+      ),
+    );
+    // A component receives the arguments after its name.
+    await assert.rejects(run(command, ['lb', '--lisen=x']), /unknown flag: --lisen/);
+  });
+});

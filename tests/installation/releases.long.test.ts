@@ -1,0 +1,223 @@
+/**
+ * Tests that today's kubelab opens what each released commit stored. That commit's own code writes the files, in a hollow lab.
+ * `upgrade.long.test.ts` covers labs with containers.
+ */
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { after, before, suite, test, type TestContext } from 'node:test';
+import { crashtest, create, operator, withoutKubectl } from '../crashtest/support.ts';
+import { execute, must, ROOT, TestLab } from '../support/lab.ts';
+import { namesIn, readRecording } from '../support/recording.ts';
+import { claim, podSpec, usesClaim, workload } from '../why/objects.ts';
+
+type Format = 'lab' | 'backup' | 'save' | 'recording' | 'progress' | 'replay';
+
+/** The formats that each commit could write. Add the commit of each new release. */
+const RELEASES: Readonly<Record<string, readonly Format[]>> = {
+  '944ecd7': ['lab'],
+  f39ed481: ['lab', 'backup'],
+  bf6499fe: ['lab', 'backup', 'save', 'recording', 'progress'],
+  d12628a7: ['replay'],
+  f6629346: ['lab', 'backup', 'save', 'recording', 'progress', 'replay'],
+  '34f4005c': ['lab', 'backup', 'save', 'recording', 'progress', 'replay'],
+  f77f4db9: ['lab', 'backup', 'save', 'recording', 'progress', 'replay'],
+};
+
+const MAIN = 'packages/cli/src/main.ts';
+const SLOW = { timeoutMs: 600_000 };
+
+/** Runs in a release's `packages/learn/src`. It passes every step of the course, and prints the number of steps in each lesson. */
+const PASS_COURSE = `
+import { withStep } from './core/progress.ts';
+import { lessonFolders, readLesson } from './lesson.ts';
+import { changeProgress } from './records.ts';
+const counts = {};
+for (const { id, pages } of lessonFolders().map((folder) => readLesson(folder)))
+  for (const page of pages.filter(({ kind }) => kind === 'step')) {
+    changeProgress((progress) => withStep(progress, id, page, { passedAt: new Date().toISOString(), seconds: 1 }));
+    counts[id] = (counts[id] ?? 0) + 1;
+  }
+console.log(JSON.stringify(counts));`;
+
+/** Extracts a commit into `folder/checkout`. It uses today's dependencies and build tools, unless it needs a package that is missing. */
+async function checkOut(commit: string, folder: string): Promise<string> {
+  const checkout = join(folder, 'checkout');
+  const shell = async (script: string) =>
+    must(script, await execute('sh', ['-ec', `cd "$0"; ${script}`, checkout, ROOT, commit], SLOW));
+  await mkdir(checkout, { recursive: true });
+  await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  await shell('git -C "$1" archive "$2" | tar -x');
+  const { packages } = JSON.parse(await readFile(join(checkout, 'package-lock.json'), 'utf8')) as {
+    packages: Record<string, { dev?: true; optional?: true; link?: true }>;
+  };
+  const lacksPackage = Object.entries(packages).some(
+    ([path, { dev, optional, link }]) =>
+      path.startsWith('node_modules/') && !(dev ?? optional ?? link) && !existsSync(join(ROOT, path)),
+  );
+  await shell(
+    lacksPackage
+      ? 'npm ci --omit=dev --omit=optional --ignore-scripts --prefer-offline --no-audit --no-fund'
+      : 'mkdir -p node_modules/@kubelab; ln -s "$PWD"/packages/* node_modules/@kubelab/',
+  );
+  return checkout;
+}
+
+async function wordIn(lab: TestLab): Promise<string> {
+  return lab.kubectlOk(['get', 'configmap/state', '-o=jsonpath={.data.word}']);
+}
+
+/** Checks that the lab's controllers, scheduler and node work, by scaling the Deployment that the release created. */
+async function scale(lab: TestLab, replicas: number): Promise<void> {
+  await lab.kubectlOk(['scale', 'deployment/x', `--replicas=${replicas}`]);
+  await lab.kubectlOk([
+    'wait',
+    'deployment/x',
+    `--for=jsonpath={.status.readyReplicas}=${replicas}`,
+    '--timeout=100s',
+  ]);
+}
+
+for (const [commit, formats] of Object.entries(RELEASES)) {
+  const isMissing = (await execute('git', ['-C', ROOT, 'cat-file', '-e', commit])).code !== 0;
+  const skip = withoutKubectl || (isMissing && `this clone does not have the commit ${commit}`);
+
+  suite(`what commit ${commit} stored`, { skip, timeout: 1_800_000 }, () => {
+    const lab = new TestLab('released');
+    const env = {
+      KUBELAB_HOME: lab.home,
+      KUBELAB_SOURCES: '1',
+      NODE_COMPILE_CACHE: join(lab.home, '.compiled'),
+    };
+    const node = (...words: string[]) => execute(process.execPath, words, { env, ...SLOW });
+    const fileOf = (name: string) => join(lab.home, name);
+    const formatTest = (format: Format, title: string, body: (t: TestContext) => Promise<void>) => {
+      if (formats.includes(format)) test(title, body);
+    };
+    let stepCounts: Record<string, number> = {};
+    /** The path of a file in a volume, relative to the lab's folder. */
+    let rows = '';
+
+    async function fillLab(released: (...words: string[]) => Promise<void>): Promise<void> {
+      await released(
+        'up',
+        '--driver=hollow',
+        '--nodes=1',
+        '--etcd=1',
+        '--apiservers=1',
+        '--timings=kubernetes',
+      );
+      const hasVolume = formats.includes('backup');
+      const spec = hasVolume
+        ? podSpec({ volumeMounts: [{ name: 'd', mountPath: '/d' }] }, usesClaim)
+        : podSpec();
+      for (const object of [
+        ...(hasVolume ? [claim({ storageClassName: 'standard' })] : []),
+        workload('Deployment', spec),
+      ])
+        await lab.kubectlOk(['create', '--validate=false', '-f-'], { input: JSON.stringify(object) });
+      await lab.kubectlOk(['create', 'configmap', 'state', `--from-literal=word=${commit}`]);
+      await scale(lab, 1);
+      if (hasVolume) {
+        const volume = await lab.kubectlOk(['get', 'pvc/x', '-o=jsonpath={.spec.volumeName}']);
+        rows = `data/node-1/kubelet/volumes/${volume}/rows`;
+        await writeFile(join(lab.folder, rows), commit);
+      }
+      if (formats.includes('save')) await released('save', 'old');
+      if (formats.includes('recording')) await released('record', fileOf('old.html'));
+      if (formats.includes('backup')) await released('backup', fileOf('old.tar.gz'));
+      // Users update kubelab while the lab runs, so today's version has to stop it.
+      await lab.ok(['stop']);
+    }
+
+    async function assertState(of: TestLab): Promise<void> {
+      assert.equal(await wordIn(of), commit);
+      if (rows !== '') assert.equal(await readFile(join(of.folder, rows), 'utf8'), commit);
+      await scale(of, 2);
+    }
+
+    before(async () => {
+      const folder = fileOf('.release');
+      const checkout = await checkOut(commit, folder);
+      const main = join(checkout, MAIN);
+      if (formats.includes('lab'))
+        await fillLab(
+          async (...words) => void must(words.join(' '), await node(main, ...words, '--name', lab.name)),
+        );
+      if (formats.includes('progress')) {
+        const script = join(checkout, 'packages/learn/src/pass-course.js');
+        await writeFile(script, PASS_COURSE);
+        stepCounts = JSON.parse(must('pass the course', await node(script))) as typeof stepCounts;
+      }
+      // Nothing that was stored may depend on the release's code.
+      await rm(folder, { recursive: true });
+    });
+    after(() => lab.remove());
+
+    formatTest('lab', 'its lab starts, and keeps its data', async () => {
+      await lab.ok(['start'], SLOW);
+      await assertState(lab);
+    });
+
+    formatTest('save', 'its save is restored', async () => {
+      await lab.kubectlOk(['delete', 'configmap/state']);
+      await writeFile(join(lab.folder, rows), 'today');
+      await lab.ok(['reset', 'old'], SLOW);
+      await assertState(lab);
+    });
+
+    formatTest('backup', 'its backup is restored', async (t) => {
+      await lab.ok(['stop']);
+      const copy = new TestLab('restored');
+      t.after(() => copy.remove());
+      await copy.ok(['restore', fileOf('old.tar.gz')], SLOW);
+      await assertState(copy);
+    });
+
+    formatTest('recording', 'its recording is read', async () => {
+      const recording = await readRecording(fileOf('old.html'));
+      assert.deepEqual(namesIn(recording, '/apis/apps/v1/namespaces/default/deployments'), ['x']);
+    });
+
+    formatTest('progress', 'every step that a learner passed still counts', async () => {
+      const { lessons } = JSON.parse(
+        must('learn', await lab.bare(['learn', '--report', '--format=json'])),
+      ) as {
+        lessons: { name: string; steps: { isPassed: boolean }[] }[];
+      };
+      const passed = lessons.map(
+        ({ name, steps }) => [name, steps.filter(({ isPassed }) => isPassed).length] as const,
+      );
+      assert.ok(Object.keys(stepCounts).length > 0);
+      assert.deepEqual(Object.fromEntries(passed.filter(([, count]) => count > 0)), stepCounts);
+    });
+
+    formatTest('replay', 'its replay file reproduces the finding', async () => {
+      // A whole crash test takes minutes, so start the release at the fault that reveals the bug. It then writes its own replay file.
+      const at = { action: 'create', resource: 'secrets', object: 'Secret db-tls', fields: '', nth: 1 };
+      const start = {
+        kind: 'CrashtestReplay',
+        format: 1,
+        operator: operator('crash'),
+        workload: create(),
+        fault: { type: 'crash', at },
+      };
+      await writeFile(fileOf('start.json'), JSON.stringify(start));
+      const found = await node(
+        join(await checkOut(commit, fileOf('.crashtest')), MAIN),
+        'crashtest',
+        '--replay',
+        fileOf('start.json'),
+        '--settle=2s',
+        '--report',
+        fileOf('report'),
+      );
+      assert.equal(found.code, 1, found.stdout + found.stderr);
+      const replay = fileOf('report/finding-1/replay.json');
+      const { code, stdout, stderr } = await crashtest(lab.home, '--replay', replay, '--attempts=1');
+      assert.equal(code, 1, stdout + stderr);
+      assert.match(stdout, /Secret db-tls-internal was never created/);
+    });
+  });
+}

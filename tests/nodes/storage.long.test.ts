@@ -1,0 +1,155 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { eventually } from '@kubelab/component-base/testing';
+import { installedKubectls, ROOT, TestLab } from '../support/lab.ts';
+import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+
+/** Tests block volumes, and operations on CSI volumes that are in use. */
+const kubectl = [...installedKubectls(['1.33', '1.32', '1.31', '1.30']).values()][0];
+const busybox = findBusybox();
+const DRIVER = 'folders.example.org';
+const WAIT_MS = 120_000;
+
+function unavailable(): string | false {
+  if (process.getuid?.() !== 0) return 'needs root for network namespaces';
+  if (kubectl === undefined) return 'no kubectl is installed';
+  return busybox === undefined ? 'no static busybox is installed' : false;
+}
+
+const START_DRIVER = `
+import { startFolderDriver } from ${JSON.stringify(join(ROOT, 'packages/kubelet/src/optional/csi/testing/folder-driver.ts'))};
+const kubeletDir = '/var/lib/kubelet';
+const place = { name: '${DRIVER}', kubeletDir, dataDir: kubeletDir + '/folders' };
+await startFolderDriver({ ...place, nodeId: 'node-1', mounts: true });`;
+
+const disk = (name: string, mode: string) => `
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: ${name}}
+spec:
+  capacity: {storage: 1Gi}
+  accessModes: [ReadWriteOnce]
+  volumeMode: ${mode}
+  storageClassName: folders
+  csi: {driver: ${DRIVER}, volumeHandle: ${name}}
+---
+${claim(name, mode, 'folders')}`;
+
+const claim = (name: string, mode: string, storageClass: string, size = '1Gi') => `
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: ${name}}
+spec:
+  accessModes: [ReadWriteOnce]
+  volumeMode: ${mode}
+  storageClassName: ${storageClass}
+  resources: {requests: {storage: ${size}}}
+---`;
+
+const pod = (name: string, use: string) => `
+apiVersion: v1
+kind: Pod
+metadata: {name: ${name}}
+spec:
+  terminationGracePeriodSeconds: 1
+  containers:
+  - {name: c, image: '${TEST_IMAGE}', ${use}}
+  volumes: [{name: v, persistentVolumeClaim: {claimName: ${name}}}]
+---`;
+const AS_DEVICE = 'volumeDevices: [{name: v, devicePath: /dev/disk}]';
+
+// The tests run concurrently, because each waits for the kubelet's volume refresh, which happens once a minute.
+suite('volumes in use', { skip: unavailable(), concurrency: 2 }, () => {
+  const lab = new TestLab('storage');
+  lab.kubectlPath = kubectl ?? 'kubectl';
+  after(() => lab.remove());
+
+  const apply = (manifest: string) => lab.kubectlOk(['apply', '-f', '-'], { input: manifest });
+  const isReady = (...names: string[]) =>
+    lab.kubectlOk(
+      ['wait', '--for=condition=Ready', ...names.map((name) => `pod/${name}`), `--timeout=${WAIT_MS}ms`],
+      { timeoutMs: WAIT_MS + 10_000 },
+    );
+  const sizeIn = async (name: string) =>
+    Number(await lab.kubectlOk(['exec', name, '--', 'blockdev', '--getsize64', '/dev/disk']));
+
+  before(async () => {
+    await lab.ok(['up', '--light', '--timings', 'lab', '--driver', 'netns'], { timeoutMs: 240_000 });
+    const archive = join(lab.home, 'web.tar');
+    await writeTestImage(archive, busybox ?? '');
+    await lab.ok(['load', archive], { timeoutMs: 300_000 });
+  });
+
+  test('a claim of the lab’s storage class provides a block device that can be expanded', async () => {
+    await apply(claim('raw', 'Block', 'standard', '8Mi') + pod('raw', AS_DEVICE));
+    await isReady('raw');
+    assert.equal(await sizeIn('raw'), 8 * 1024 ** 2);
+    const patch = '{"spec":{"resources":{"requests":{"storage":"16Mi"}}}}';
+    await lab.kubectlOk(['patch', 'pvc', 'raw', '-p', patch]);
+    await eventually(
+      'the device has grown',
+      async () => (await sizeIn('raw')) === 16 * 1024 ** 2,
+      WAIT_MS,
+      5000,
+    );
+  });
+
+  test('a CSI driver provides block devices, expands mounted volumes and reports their usage', async () => {
+    const driver = spawn(
+      join(ROOT, 'kubelab'),
+      [
+        'shell',
+        'node-1',
+        '--name',
+        lab.name,
+        '--',
+        process.execPath,
+        '--input-type=module',
+        '-e',
+        START_DRIVER,
+      ],
+      { cwd: ROOT, env: { ...process.env, KUBELAB_HOME: lab.home }, stdio: 'ignore' },
+    );
+    try {
+      await apply(`
+apiVersion: storage.k8s.io/v1
+kind: CSIDriver
+metadata: {name: ${DRIVER}}
+spec: {attachRequired: false}`);
+      await eventually(
+        'the node has the driver',
+        async () => {
+          const { stdout } = await lab.kubectl(['get', 'csinode', 'node-1', '-o', 'name']);
+          return stdout !== '';
+        },
+        WAIT_MS,
+      );
+      const mounted = pod('files', 'volumeMounts: [{name: v, mountPath: /data}]');
+      await apply(disk('files', 'Filesystem') + mounted + disk('device', 'Block') + pod('device', AS_DEVICE));
+      await isReady('files', 'device');
+      assert.ok((await sizeIn('device')) > 0);
+      // Do what the driver's resizer would do after it has expanded the disk.
+      await lab.kubectlOk(['patch', 'pv', 'files', '-p', '{"spec":{"capacity":{"storage":"2Gi"}}}']);
+      const hasNewSize = '--for=jsonpath={.status.capacity.storage}=2Gi';
+      await lab.kubectlOk(['wait', hasNewSize, 'pvc/files', `--timeout=${WAIT_MS}ms`], {
+        timeoutMs: WAIT_MS + 10_000,
+      });
+      await eventually(
+        'the kubelet reports the new size',
+        async () => {
+          const text = await lab.kubectlOk(['get', '--raw', '/api/v1/nodes/node-1/proxy/metrics']);
+          const name =
+            'kubelet_volume_stats_capacity_bytes{namespace="default",persistentvolumeclaim="files"}';
+          return text.includes(`${name} ${2 * 1024 ** 3}`);
+        },
+        WAIT_MS,
+        1000,
+      );
+      await lab.kubectlOk(['delete', 'pod', 'files', 'device']);
+    } finally {
+      driver.kill();
+    }
+  });
+});

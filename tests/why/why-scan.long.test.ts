@@ -1,0 +1,148 @@
+/** Stages faults in a real application, and gives the scan only the namespace. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { probeNetns } from '@kubelab/cli';
+import { errorMessage, must } from '@kubelab/component-base';
+import { eventually } from '@kubelab/component-base/testing';
+import { renderScan, type Scan, scan } from '@kubelab/inspect/why';
+import { installedKubectls, TestLab } from '../support/lab.ts';
+import { findBusybox, writeTestImage } from '../support/test-image.ts';
+import { Asker } from './asker.ts';
+import { object } from './objects.ts';
+import { REGISTRY_POD, SCRIPTS, sh, tier, variables } from './shop.ts';
+import { CLUSTER_FAULTS, type Fault, FAULTS, FURTHER_FAULTS } from './shop-faults.ts';
+
+const WAIT_MS = 180_000;
+const busybox = findBusybox();
+const netns = await probeNetns();
+const skip =
+  (installedKubectls([]).size === 0 && 'no kubectl is installed') ||
+  (busybox === undefined && 'no static busybox is installed') ||
+  (!netns.ok && netns.why);
+
+suite('kubelab why without an object', { skip, timeout: 1_800_000 }, () => {
+  const lab = new TestLab('why-scan');
+  let asker: Asker;
+  before(async () => {
+    const flags = ['--light', '--nodes', '2', '--timings', 'kubernetes'];
+    await lab.ok(['up', '--driver', 'netns', '--runtime', 'containerd', ...flags], { timeoutMs: 240_000 });
+    const archive = join(lab.home, 'web.tar');
+    await writeTestImage(archive, must(busybox));
+    await lab.ok(['load', archive]);
+    asker = await Asker.of(lab);
+    await asker.run([REGISTRY_POD, ['pod/registry', /^healthy/]]);
+  });
+  after(async () => {
+    asker?.client.close();
+    await lab.remove();
+  });
+
+  const scanOf = (namespace: string) => scan(asker.read, namespace, Date.now(), asker.readText);
+  const until = (namespace: string, isRight: (found: Scan) => boolean) =>
+    eventually(
+      `the scan of ${namespace}`,
+      async () => {
+        const found = await scanOf(namespace);
+        assert.ok(isRight(found), renderScan(found));
+        return found;
+      },
+      WAIT_MS,
+      4000,
+    );
+  const rolledOut = (name: string) => `k rollout status deploy/${name} --timeout=170s`;
+  const REQUEST =
+    'k exec deploy/front -- timeout 100 sh -c "until timeout 5 wget -qO- api; do sleep 1; done"';
+
+  async function stage(namespace: string, { db, front, api, given = [], later, isRejected = false }: Fault) {
+    const others = [
+      ...tier('db', namespace, db),
+      ...tier('front', namespace, front),
+      rolledOut('db'),
+      rolledOut('front'),
+    ];
+    await asker.run([object('v1', 'Namespace', namespace), ...others], namespace);
+    const errors: string[] = [];
+    for (const step of [...given, ...tier('api', namespace, api)])
+      await asker.run([step], namespace).catch((error: unknown) => errors.push(errorMessage(error)));
+    assert.match(errors.join(), isRejected ? /exceeded quota/ : /^$/);
+    if (later !== undefined) await asker.run([rolledOut('api'), ...later], namespace);
+  }
+
+  function testFault([name, fault]: [string, Fault]) {
+    test(`${fault.object === undefined ? 'misses' : 'finds'} ${name}`, async (t) => {
+      t.after(() => asker.run([...(fault.undo ?? []), `k delete namespace ${name} --wait=false`]));
+      await stage(name, fault);
+      const found = await until(name, (result) => {
+        const objects = result.problems.map(({ subject }) => `${subject.kind}/${subject.name}`);
+        const { answer = renderScan(result), evidence = [] } = result.explanation ?? {};
+        return objects.join() === (fault.object ?? '') && fault.cause.test([answer, ...evidence].join('\n'));
+      });
+      t.diagnostic(renderScan(found));
+      if (fault.hasFix !== true) return;
+      const commands = must(
+        found.explanation?.next.match(/(?<=`)(kubectl|kubelab|echo) [^`]+/g) ?? undefined,
+      );
+      const editor = fault.edit === undefined ? '' : `KUBE_EDITOR="sed -i '${fault.edit}'" `;
+      await asker.run([...commands.map((command) => editor + command), REQUEST], name);
+      await until(name, ({ outcome }) => outcome === 'healthy');
+    });
+  }
+
+  test('SCAN-2 finds nothing in the demo', async () => {
+    await lab.ok(['demo'], { timeoutMs: WAIT_MS });
+    for (const words of [['-A'], ['-n', 'kubelab-demo'], ['namespace/kubelab-demo'], []]) {
+      const { outcome, problems, notes } = JSON.parse(await lab.ok(['why', ...words, '-ojson'])) as Scan;
+      assert.deepEqual([outcome, problems, notes], ['healthy', [], []]);
+    }
+    await lab.ok(['demo', '--remove'], { timeoutMs: WAIT_MS });
+  });
+
+  suite('in one namespace', { concurrency: 6 }, () => {
+    for (const type of ['RollingUpdate', 'Recreate'])
+      test(`SCAN-2 finds nothing during a ${type} of a slow program that declares the wrong port`, async () => {
+        const namespace = type.toLowerCase();
+        const container = { ...sh(`sleep 5; ${SCRIPTS.api}`), ports: [{ containerPort: 3000 }] };
+        const api = { container, deployment: { replicas: 2, strategy: { type } } };
+        await stage(namespace, { api, later: ['k rollout restart deploy/api'], cause: /^/ });
+        const done = asker.run([rolledOut('api')], namespace).then(() => true);
+        const scans = [];
+        do scans.push(await scanOf(namespace));
+        while (!(await Promise.race([done, sleep(500)])));
+        assert.deepEqual(scans.filter(({ outcome }) => outcome === 'problem').map(renderScan), []);
+        assert.ok(scans.some(({ pending }) => pending.length > 0));
+        await until(namespace, ({ outcome }) => outcome === 'healthy');
+        await asker.run([`k delete namespace ${namespace} --wait=false`]);
+      });
+    test('a Forbidden error in a log leads to the command that explains it', async () => {
+      const { stderr } = await lab.kubectl([
+        '-n',
+        'rbac',
+        'get',
+        'deployments',
+        '--as=system:serviceaccount:rbac:default',
+      ]);
+      const container = { ...sh('echo "$ERROR"; exit 1'), ...variables({ ERROR: stderr }) };
+      await asker.run([object('v1', 'Namespace', 'rbac'), ...tier('api', 'rbac', { container })], 'rbac');
+      const { explanation } = await until('rbac', (found) =>
+        renderScan(found).includes('may not list deployments.apps'),
+      );
+      const words = must(/`kubelab ([^`]+)`/.exec(must(explanation).next)?.[1]).split(' ');
+      assert.match((await lab.kubelab(words)).stdout, /Next: .*deployments/);
+      await asker.run(['k delete namespace rbac --wait=false']);
+    });
+    Object.entries({ ...FURTHER_FAULTS, ...FAULTS }).forEach(testFault);
+  });
+  Object.entries(CLUSTER_FAULTS).forEach(testFault);
+
+  test('the counts in the manual are those of these faults', () => {
+    const all = Object.values({ ...FAULTS, ...CLUSTER_FAULTS });
+    const count = `${all.filter((fault) => fault.object !== undefined).length} of ${all.length}`;
+    assert.ok(
+      readFileSync(new URL('../../docs/reference/why.md', import.meta.url), 'utf8').includes(count),
+      count,
+    );
+  });
+});
