@@ -11,6 +11,9 @@ import { asCalled } from './terminal.ts';
 export async function main(argv: readonly string[]): Promise<number> {
   outliveReaders();
   const [name = '', ...rest] = argv;
+  const [topic = ''] = rest;
+  if (name === 'help' && (Object.hasOwn(COMMANDS, topic) || COMPONENTS.includes(topic)))
+    return await main([topic, '--help']);
   if (name === '' || name === 'help' || name === '--help' || name === '-h') {
     process.stdout.write(usage());
     return name === '' ? 2 : 0;
