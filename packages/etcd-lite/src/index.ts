@@ -13,7 +13,7 @@ export { authService } from './services/auth.ts';
 export { bindServices } from './services/bind.ts';
 export { clusterService } from './services/cluster.ts';
 export { kvService } from './services/kv.ts';
-export { learnerGuard } from './services/learner.ts';
+export { learnerGuard } from './released.ts';
 export { leaseService } from './services/lease.ts';
 export { ETCD_VERSION, maintenanceService } from './services/maintenance.ts';
 export { snapshotService } from './services/snapshot.ts';

@@ -6,8 +6,7 @@ import type { Guard } from './routes.ts';
  * CONF-6: the requests that a learner serves, as in etcd's `isRPCSupportedForLearner`. A learner may be far behind and has no vote, so it
  * only serves local requests: status, serializable reads and snapshots.
  */
-export function learnerGuard(member: Pick<Member, 'clusterView'> | Pick<Member, 'membership'>): Guard {
-  const clusterView = 'clusterView' in member ? member.clusterView : member.membership;
+export function learnerGuard({ clusterView }: Pick<Member, 'clusterView'>): Guard {
   return (request, call) => {
     if (clusterView.isLearner && !isSupported(call.path, request)) throw new EtcdError('learnerNotSupported');
   };

@@ -30,7 +30,6 @@ export { labNetworks, ownNodeAddresses } from '../core/ip-family.ts';
 export { kubeadmServer } from '../core/kubeadm-layout.ts';
 export * from '../core/joining.ts';
 export * from '../core/kind-addons.ts';
-export * from '../core/kube-proxy-options.ts';
 export { lastError, readableLine } from '../core/last-error.ts';
 export {
   type FlagValues,
@@ -120,3 +119,4 @@ export { planMember } from '../core/planning.ts';
 export { leadsUnelected, MARKS_FILE, requireOwnPart } from '../core/released.ts';
 export { sharedProcessOf } from '../core/shared-processes.ts';
 export { upstreamProgram } from '../core/upstream.ts';
+export * from '../core/released-proxy-options.ts';
