@@ -78,7 +78,7 @@ export class Session implements Disposable {
   /** The longest observed time between the end of the workload and the last change to the cluster. */
   #tailMs = 0;
   #lateKeys: ReadonlySet<string> | undefined;
-  #baseline: Baseline | undefined;
+  protected baseline: Baseline | undefined;
   readonly #awaited = new Set<string>();
 
   constructor(options: SessionOptions) {
@@ -128,7 +128,7 @@ export class Session implements Disposable {
       this.#pace = learnPace(runs, this.#ignores);
       this.#tailMs = Math.max(this.#tailMs, (run.writes.at(-1)?.change.atMs ?? 0) - run.workloadMs[1]);
     }
-    const baseline = (this.#baseline = learnBaseline(runs, this.#ignores));
+    const baseline = (this.baseline = learnBaseline(runs, this.#ignores));
     const signs = signsOfFailure(baseline, operatorLogs).slice(0, SIGNS_MAX);
     const failing =
       'the operator seems to fail even without faults, so trials may miss bugs or report harmless differences.';
@@ -186,8 +186,8 @@ export class Session implements Disposable {
   }
 
   get #learned(): Baseline {
-    if (this.#baseline === undefined) throw new Error('the baseline runs have not finished');
-    return this.#baseline;
+    if (this.baseline === undefined) throw new Error('the baseline runs have not finished');
+    return this.baseline;
   }
 
   async trial(fault: Fault, how: 'hasty' | 'patient', signal: AbortSignal): Promise<Trial> {
