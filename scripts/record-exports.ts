@@ -18,7 +18,7 @@ for (const path of globSync('*/package.json', { cwd: packages })) {
     exports?: string | Record<string, string>;
   };
   for (const [key, target] of Object.entries(typeof exports === 'string' ? { '.': exports } : exports)) {
-    if (!target.endsWith('.ts')) continue;
+    if (key.includes('*') || !target.endsWith('.ts')) continue;
     const entry = name + key.slice(1);
     const names = Object.keys((await import(entry)) as object);
     if (names.length > 0) released.set(entry, [...(released.get(entry) ?? []), ...names]);

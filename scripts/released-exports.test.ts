@@ -1,14 +1,19 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { test } from 'node:test';
+import { importsOf, readSourceFiles } from './tidy/source-files.ts';
 
 /**
  * The file lists each released entry point, followed by indented lines with the names that it exported. It covers
  * 944ecd7, f39ed481, bf6499fe, f6629346, 34f4005c and f77f4db9. `scripts/record-exports.ts` adds a release.
  *
- * Only the names of values are checked, not types or signatures. Wildcard entries are not covered: bf6499fe exposed
- * source files as `@kubelab/lab/*`, `@kubelab/learn/*` and `@kubelab/supervisor/containers/*`, and d6872ae44
- * deliberately replaced those with named entry points.
+ * Only the names of values are checked, not types or signatures.
+ *
+ * bf6499fe exposed source files as `@kubelab/lab/*`, `@kubelab/learn/*` and `@kubelab/supervisor/containers/*`.
+ * These of their names have no counterpart any more, and are not listed: changedVolumes, restoreFiles,
+ * manifestToPlace, writeManifest, newestLog, hostedLog, dashboardFlags and controlUrl in lab, and
+ * containerSite, usageOfContainers and HostRoutes in supervisor.
  */
 const released = readFileSync(new URL('released-exports.txt', import.meta.url), 'utf8');
 
@@ -22,3 +27,12 @@ for (const block of released.trim().split(/\n(?=\S)/)) {
     );
   });
 }
+
+test('kubelab itself does not import the released paths of source files', () => {
+  const isReleasedPath = (specifier: string) =>
+    /^@kubelab\/(lab|learn|supervisor)\//.test(specifier) &&
+    /\/(released-\w+|containers\/released)\.ts$/.test(import.meta.resolve(specifier));
+  assert.ok(isReleasedPath('@kubelab/lab/core/plan'));
+  const sources = readSourceFiles(dirname(import.meta.dirname)).filter(({ isTest }) => !isTest);
+  assert.deepEqual(sources.flatMap(importsOf).filter(isReleasedPath), []);
+});

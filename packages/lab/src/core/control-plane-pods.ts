@@ -9,7 +9,7 @@ import { findMember, type LabPlan, LESSON_NODES, type MemberKind, type MemberPla
 import type { NodeSettings } from './settings.ts';
 import { PROGRAM_NAMES } from './upstream.ts';
 
-const CONTROL_PLANE_ROLE = 'node-role.kubernetes.io/control-plane';
+export const CONTROL_PLANE_ROLE = 'node-role.kubernetes.io/control-plane';
 /** The image is empty, because programs and libraries are mounted from the machine. */
 export const MEMBER_IMAGE = 'kubelab/member:1';
 
