@@ -100,9 +100,13 @@ async function findTrace(
   return found;
 }
 
-function whyNone({ kind, namespace, name }: TraceSubject, revision: number | undefined): string {
+export function whyNone(
+  { kind, namespace, name, metadata }: TraceSubject,
+  revision: number | undefined,
+): string {
   const key = namespace === undefined ? name : `${namespace}/${name}`;
-  return revision === undefined
-    ? `${kind} ${key} not found, and no API server has a change to it in its trace buffer`
-    : `no API server has revision ${revision} in its trace buffer`;
+  if (revision !== undefined) return `no API server has revision ${revision} in its trace buffer`;
+  // The objects that an API server creates at its start share a revision, so they may have no trace at all.
+  const state = metadata === undefined ? 'not found, and' : 'exists, but';
+  return `${kind} ${key} ${state} no API server has a change to it in its trace buffer`;
 }
