@@ -3,16 +3,16 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { replaceFile } from './files.ts';
+import { writeState } from './files.ts';
 
-test('concurrent replaceFile calls all succeed and the last one wins, even after a failed call', async (t) => {
+test('concurrent writeState calls all succeed and the last one wins, even after a failed call', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-files-'));
   t.after(() => rm(folder, { recursive: true }));
   const path = join(folder, 'node', 'state');
   await writeFile(join(folder, 'node'), 'a file in place of the folder');
-  await assert.rejects(replaceFile(path, 'early'), { code: 'EEXIST' });
+  await assert.rejects(writeState(path, 'early'), { code: 'EEXIST' });
   await rm(join(folder, 'node'));
-  await Promise.all(['a long first text', 'a second', 'last'].map((text) => replaceFile(path, text)));
+  await Promise.all(['a long first text', 'a second', 'last'].map((text) => writeState(path, text)));
   assert.equal(await readFile(path, 'utf8'), 'last');
   assert.deepEqual(await readdir(join(folder, 'node')), ['state']);
 });

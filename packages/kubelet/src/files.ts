@@ -24,7 +24,7 @@ export function readState(path: string): Promise<string | undefined> {
 const replacements = new Map<string, Promise<void>>();
 
 /** Replaces a file atomically, so that readers never see partial content, even after a crash. Calls for the same file are serialized. */
-export function replaceFile(path: string, text: string, mode = 0o600): Promise<void> {
+export function writeState(path: string, text: string, mode = 0o600): Promise<void> {
   const replace = async () => {
     await mkdir(dirname(path), { recursive: true });
     await writeFile(`${path}.new`, text, { mode, flush: true });

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { attempt } from '@kubelab/component-base/errors';
-import { readState, replaceFile } from '../files.ts';
+import { readState, writeState } from '../files.ts';
 
 /** A certificate with its key, both in one PEM file as in upstream's kubelet. */
 export interface CertificateFile {
@@ -27,7 +27,7 @@ export async function writeCertificateFile(
 ): Promise<CertificateFile> {
   const file = describe(path, `${cert.trimEnd()}\n${key.trimEnd()}\n`);
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  await replaceFile(path, file.pem);
+  await writeState(path, file.pem);
   return file;
 }
 

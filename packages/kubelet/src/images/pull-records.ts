@@ -5,7 +5,7 @@ import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { KubeletContext } from '../context.ts';
 import type { PullSecret } from '../core/credentials.ts';
 import { repositoryOf } from '../core/image-names.ts';
-import { readState, replaceFile } from '../files.ts';
+import { readState, writeState } from '../files.ts';
 import { choiceOf } from '../flags.ts';
 import { onceWithRetry } from '../loops.ts';
 import { PAUSE_IMAGE } from '../runtime/pause-archive.ts';
@@ -134,7 +134,7 @@ export class PullRecords {
   async #save(): Promise<void> {
     await mkdir(dirname(this.#file), { recursive: true });
     const stored: Stored = { images: Object.fromEntries(this.#keys), pulling: this.#pulling };
-    await replaceFile(this.#file, JSON.stringify(stored));
+    await writeState(this.#file, JSON.stringify(stored));
   }
 }
 

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { pathExists } from '@kubelab/component-base/path-exists';
-import { replaceFile } from '../files.ts';
+import { writeState } from '../files.ts';
 
 /** Stores the node's pod CIDR in a file, so that the engine can start with it before the API server is available. */
 export class PodCidrFile {
@@ -23,7 +23,7 @@ export class PodCidrFile {
     if (cidr === this.#cidr || !areNetworks(cidr)) return false;
     if (this.#path !== undefined) {
       mkdirSync(dirname(this.#path), { recursive: true });
-      await replaceFile(this.#path, `${cidr}\n`, 0o644);
+      await writeState(this.#path, `${cidr}\n`, 0o644);
     }
     this.#cidr = cidr;
     return true;

@@ -1,4 +1,4 @@
-import { readState, replaceFile } from '../../files.ts';
+import { readState, writeState } from '../../files.ts';
 import { type DeviceGrant, grantCodec } from './messages.ts';
 
 /** The devices of one resource that are assigned to a container, and the container options that the device plugin returned for them. */
@@ -49,7 +49,7 @@ export async function writeCheckpoint(path: string, { allocations, registered }:
       RegisteredDevices: registered,
     },
   };
-  await replaceFile(path, JSON.stringify(file));
+  await writeState(path, JSON.stringify(file));
 }
 
 /** Returns an empty checkpoint if there is no file yet. Throws if the file cannot be read. */

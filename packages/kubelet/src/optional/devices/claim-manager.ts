@@ -2,7 +2,7 @@ import { ResourceClaim, type ResourceStatus } from '@kubelab/api';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import type { KubeletContext } from '../../context.ts';
 import type { ContainerSpec, PodObject } from '../../core/types.ts';
-import { readState, replaceFile } from '../../files.ts';
+import { readState, writeState } from '../../files.ts';
 import { retryForbidden } from '../../objects/retry-forbidden.ts';
 import type { ClaimName, DraDriver, PreparedDevice } from './dra-driver.ts';
 import { cdiGrant, type DeviceGrant } from './messages.ts';
@@ -168,7 +168,7 @@ export class ClaimManager {
   }
 
   async #save(state: ReadonlyMap<string, PreparedClaim>): Promise<void> {
-    await replaceFile(this.#options.stateFile, JSON.stringify([...state.values()]));
+    await writeState(this.#options.stateFile, JSON.stringify([...state.values()]));
   }
 }
 

@@ -1,5 +1,5 @@
 import { errorMessage } from '@kubelab/component-base/errors';
-import { readState, replaceFile } from '../../files.ts';
+import { readState, writeState } from '../../files.ts';
 
 interface PolicyState {
   readonly policyName: string;
@@ -35,6 +35,6 @@ export class StateFile<State extends PolicyState> {
   }
 
   save(state: State): Promise<void> {
-    return replaceFile(this.#path, JSON.stringify(state));
+    return writeState(this.#path, JSON.stringify(state));
   }
 }
