@@ -8,6 +8,10 @@ import { documentPaths, read, ROOT } from './excerpts.ts';
 const TASK_WORDS_MAX = 20_000;
 const INDEX = 'docs/README.md';
 const NOT_TASK_PAGES = [INDEX, 'docs/how-kubernetes-works.md', 'docs/ARCHITECTURE.md', 'docs/CONFORMANCE.md'];
+const DIFFERENCES = 'docs/reference/differences.md';
+const DOCUMENTS = globSync(['*.md', '{docs,lessons,bench,tests}/**/*.md', 'packages/*/README.md'], {
+  cwd: ROOT,
+});
 
 /** Code blocks and table borders count too, as they do for `wc -w`. */
 const wordsOf = (page: string): string[] => read(page).trim().split(/\s+/);
@@ -52,8 +56,7 @@ test('the benchmark results and their methods have at most 2,500 words', () => {
 });
 
 test('every link to a heading points to one that exists', () => {
-  const pages = globSync(['*.md', '{docs,lessons,bench}/**/*.md', 'packages/*/README.md'], { cwd: ROOT });
-  const broken = pages.flatMap((page) =>
+  const broken = DOCUMENTS.flatMap((page) =>
     [...withoutCodeBlocks(page).matchAll(/\]\(([^):#\s]+\.md)?#([^)]+)\)/g)]
       .filter(([, path, anchor = '']) => {
         const target = path === undefined ? page : join(dirname(page), path);
@@ -62,4 +65,13 @@ test('every link to a heading points to one that exists', () => {
       .map(([, path = '', anchor]) => `${page}: ${path}#${anchor}`),
   );
   assert.deepEqual(broken, []);
+});
+
+test(`only ${DIFFERENCES} has a section of differences or omissions`, () => {
+  // Differences from kind are limits of the command `kubelab kind`, so they stay on its pages.
+  const heading = /differences(?!-from-kind$)|differs|deviations|omissions|(not-|un)implemented|^left-out/;
+  assert.deepEqual(
+    DOCUMENTS.filter((page) => anchorsOf(page).some((anchor) => heading.test(anchor))),
+    [DIFFERENCES],
+  );
 });
