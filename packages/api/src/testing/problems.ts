@@ -32,3 +32,9 @@ export function problems([group, plural, version = 'v1']: Place, fields: object,
     .map(fieldErrorMessage)
     .join('\n');
 }
+
+/** Returns the smallest valid pod template, with the label `app: a`. */
+export const template = (spec: object = {}) => ({
+  metadata: { labels: { app: 'a' } },
+  spec: { containers: [{ name: 'c', image: 'i' }], ...spec },
+});

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Place, problems } from '../../../testing/problems.ts';
+
+const NODES: Place = ['', 'nodes'];
+
+test('a node can have one pod CIDR per IP family', () => {
+  const node = (...podCIDRs: string[]) => ({ spec: { podCIDR: podCIDRs[0], podCIDRs } });
+  assert.equal(problems(NODES, node('10.1.0.0/24', 'fd00::/64')), '');
+  assert.match(
+    problems(NODES, node('10.1.0.0/24', '10.2.0.0/24')),
+    /no more than one CIDR for each IP family$/,
+  );
+  assert.match(
+    problems(NODES, node('10.1.0.0/24', '10.1.0.0/24')),
+    /no more than one CIDR for each IP family/,
+  );
+  assert.match(
+    problems(NODES, node('10.2.0.0/24'), node('10.1.0.0/24')),
+    /may not change podCIDR except from/,
+  );
+});
+
+test('a kubelet config source must name a ConfigMap key', () => {
+  const map = { namespace: 'kube-system', name: 'kubelet', kubeletConfigKey: 'kubelet' };
+  const source = (configMap?: object) => problems(NODES, { spec: { configSource: { configMap } } }, {});
+  assert.equal(source(map), '');
+  assert.match(source(), /^spec\.configSource: .*exactly one reference subfield must be non-nil$/);
+  assert.match(source({ ...map, uid: 'u' }), /configMap\.uid: Forbidden: uid must not be set in spec$/);
+  assert.match(source({ ...map, name: '' }), /configMap\.name: Required value$/);
+  const used = { status: { config: { active: { configMap: map } } } };
+  assert.match(problems(NODES, used, {}), /status\.config\.active\.configMap\.uid: Required value/);
+});

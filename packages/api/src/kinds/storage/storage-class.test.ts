@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Place, problems } from '../../testing/problems.ts';
+
+const CLASSES: Place = ['storage.k8s.io', 'storageclasses'];
+
+const storage = { provisioner: 'example.com/disk' };
+
+test('a valid StorageClass is accepted', () => {
+  assert.equal(problems(CLASSES, { ...storage, parameters: { fs: 'ext4' } }), '');
+});
+
+test('an invalid StorageClass is rejected with the reason', () => {
+  assert.match(problems(CLASSES, { ...storage, parameters: { '': 'x' } }), /field can not be empty/);
+  assert.match(
+    problems(CLASSES, {
+      ...storage,
+      allowedTopologies: [{ matchLabelExpressions: [{ key: 'zone', values: ['a', 'a'] }] }],
+    }),
+    /values\[1\]: Duplicate value: "a"/,
+  );
+});
+
+test('a topology term cannot be empty', () => {
+  assert.match(problems(CLASSES, { provisioner: 'p', allowedTopologies: [{}] }), /^allowedTopologies\[0\]/);
+});
