@@ -56,10 +56,15 @@ export class Expectations {
   }
 
   areMet(key: ObjectKey): boolean {
+    if (this.msUntilExpiry(key) === 0) this.forget(key);
+    return this.msUntilExpiry(key) === undefined;
+  }
+
+  /** Returns undefined if nothing is expected. No event marks the expiry, so a controller must requeue the key. */
+  msUntilExpiry(key: ObjectKey): number | undefined {
     const expected = this.#byKey.get(key);
-    if (expected === undefined) return true;
-    if (expected.createCount === 0 && expected.deletions.size === 0) return true;
-    return this.#clock.monotonic() - expected.sinceMs > EXPIRE_MS;
+    if (expected === undefined || expected.createCount + expected.deletions.size === 0) return undefined;
+    return Math.max(0, expected.sinceMs + EXPIRE_MS + 1 - this.#clock.monotonic());
   }
 
   forget(key: ObjectKey): void {

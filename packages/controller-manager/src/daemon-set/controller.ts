@@ -89,8 +89,7 @@ export function daemonSetController(deps: ControllerDeps): ControllerSpec {
     if (!semanticEqual(set.status, status)) await client.updateStatus(DaemonSet, { ...set, status });
     await history.truncate(set, own, (revision) => hasPods(revision) || hashLabelOf(revision) === hash);
     if (thrown !== undefined) throw thrown;
-    const waits = [retryMs, nextCheckMs].filter((ms) => ms !== undefined);
-    return restAfter(nodes.list().length, waits.length === 0 ? undefined : Math.min(...waits));
+    return restAfter(nodes.list().length, ownedPods.nextCheckMs(set, retryMs, nextCheckMs));
   }
 
   /** Attempts every write, and returns the first error. */

@@ -108,7 +108,7 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     await writeStatus(job, { ...plan, status }); // JOB-1: write the status before removing finalizers
     await allOrThrow(plan.release.map(release));
     if (error !== undefined) throw error;
-    return restAfter(owned.length, plan.requeueAfterMs);
+    return restAfter(owned.length, ownedPods.nextCheckMs(job, plan.requeueAfterMs));
   }
 
   /** Deletes and creates pods according to the plan. Returns the first error. */

@@ -90,7 +90,7 @@ export function replicaController(deps: ControllerDeps, kind: ReplicaKind): Cont
     const nextCheckMs = await writeStatus(set, owned, failed?.failure);
     if (failed !== undefined) throw failed.error;
     // While a ReplicaSet is scaling, reconcile it again without a pause, as soon as the cache reflects the controller's latest writes.
-    return restAfter(isResizing ? 0 : owned.length, nextCheckMs);
+    return restAfter(isResizing ? 0 : owned.length, ownedPods.nextCheckMs(set, nextCheckMs));
   }
 
   /**

@@ -76,6 +76,17 @@ export class OwnedPods<O extends KubeObject> {
     return this.#expectations.areMet(uidOf(owner));
   }
 
+  /**
+   * Returns the shortest of `delaysMs` and the time until the owner's expectations expire. If a pod is created
+   * and deleted while the watch is broken, the cache never shows it, and no event would queue its owner again.
+   */
+  nextCheckMs(owner: Cached<O>, ...delaysMs: (number | undefined)[]): number | undefined {
+    const all = [...delaysMs, this.#expectations.msUntilExpiry(uidOf(owner))].filter(
+      (ms) => ms !== undefined,
+    );
+    return all.length === 0 ? undefined : Math.min(...all);
+  }
+
   /** Adopts and releases pods, and returns the owner's pods. */
   async claim(owner: Cached<O>): Promise<CachedPod[]> {
     const matcher = this.#of.matcherOf(owner);
