@@ -13,7 +13,7 @@ import { importsOf, readSourceFiles } from './tidy/source-files.ts';
  * bf6499fe exposed source files as `@kubelab/lab/*`, `@kubelab/learn/*` and `@kubelab/supervisor/containers/*`.
  * These of their names have no counterpart any more, and are not listed: changedVolumes, restoreFiles,
  * manifestToPlace, writeManifest, newestLog, hostedLog, dashboardFlags and controlUrl in lab, and
- * containerSite, usageOfContainers and HostRoutes in supervisor.
+ * containerSite, usageOfContainers, isOfCompose and HostRoutes in supervisor.
  */
 const released = readFileSync(new URL('released-exports.txt', import.meta.url), 'utf8');
 

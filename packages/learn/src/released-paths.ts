@@ -65,8 +65,8 @@ export { courseRows, lessonView, reportOf } from './view.ts';
 
 export const isWithin = (folder: string, path: string) => isVisibleIn(path, folder);
 
-export const currentView: typeof viewWithContainers = (current, isHollow) =>
-  viewWithContainers(current, !isHollow);
+export const currentView: typeof viewWithContainers = (current, lacksContainers) =>
+  viewWithContainers(current, !lacksContainers);
 
 export async function lacksOf(lesson: Lesson, lab: OpenLab, machine: Machine | undefined) {
   return await unmetRequirements(lesson, requirementsOf(lesson), lab, machine);

@@ -1,5 +1,5 @@
 /** Exports of earlier releases that kubelab itself no longer uses. */
-import { COMPOSE_LABELS, ContainerLab } from '@kubelab/lab/docker';
+import { ContainerLab } from '@kubelab/lab/docker';
 import { saveWhenReady, type Site } from '@kubelab/lab/saves';
 import { labControl } from '../control/lab-control.ts';
 import type { LabControl } from '../control/serve.ts';
@@ -17,9 +17,6 @@ export async function saveComposeLab(site: Site, signal: AbortSignal): Promise<v
 export function showContainers(options: ShowOptions & { readonly images: string }): () => void {
   return showMembers(new ContainerLab(options.images), options);
 }
-
-export const isOfCompose = ({ memberLabel }: { readonly memberLabel: string }) =>
-  memberLabel === COMPOSE_LABELS.service;
 
 export {
   chooseNode,
