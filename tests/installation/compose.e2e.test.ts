@@ -27,6 +27,7 @@ import type { Node, Pod } from '../support/objects.ts';
 import { checkReset } from '../support/reset-steps.ts';
 import { prerequisite, test } from '../support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+import { checkDescriptions } from './descriptions.ts';
 
 /** Runs `docker compose up` in a fresh clone with Windows line endings. Compose builds the image there with BuildKit. */
 const PROJECT = ownName('kubelabtest');
@@ -154,6 +155,9 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
     await nodesReady(3);
     seconds(t, `${compose?.join(' ')} up to nodes Ready`, startMs);
   });
+
+  test('the API server has the texts of kubectl explain', () =>
+    checkDescriptions((path) => kubectl('get', '--raw', path)));
 
   test('"docker compose run kubectl" creates an object from a manifest in the project folder', async () => {
     const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'by-compose' } };

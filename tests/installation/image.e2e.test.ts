@@ -17,6 +17,7 @@ import {
   startProxyTo,
 } from '../support/private-registry.ts';
 import { findBusybox } from '../support/test-image.ts';
+import { checkDescriptions } from './descriptions.ts';
 
 /**
  * Tests that the node image can be built, and that images can be pulled, in a corporate network. Building the node image in a fresh clone
@@ -47,6 +48,10 @@ suite('the node image', { skip, timeout: 1_800_000 }, () => {
     assert.match(await inImage('containerd --version; kubectl version --client'), /Client Version: v1\./);
     assert.ok(Number(await inImage('grep -c BEGIN /etc/ssl/certs/ca-certificates.crt')) > 100);
     assert.equal(await inImage('find /kubelab /root /tmp /machine -maxdepth 2 -name "*npmrc" || true'), '');
+  });
+
+  test('the image credits the texts of kubectl explain', async () => {
+    assert.match(await inImage('cat /kubelab/NOTICE'), /kubectl explain/);
   });
 
   for (const [builder, declare] of [
@@ -131,6 +136,7 @@ suite('the node image', { skip, timeout: 1_800_000 }, () => {
         env: { https_proxy: proxy.url, NODE_EXTRA_CA_CERTS: authority },
         timeoutMs: 300_000,
       });
+      await checkDescriptions((path) => lab.kubectlOk(['get', '--raw', path]));
 
       await lab.kubectlOk(['run', 'stranger', `--image=${registry.host}/web:gzip`]);
       await eventually(

@@ -1,6 +1,6 @@
 /** Runs the installation commands of docs/library.md from a fresh clone, with each current version of npm. */
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
@@ -30,6 +30,8 @@ for (const { node, npm, gitFlags } of VERSIONS) {
       await install(folder, source, ...flags);
       await writeFile(join(folder, 'lab.js'), LIBRARY_USER);
       assert.equal(await runIn(folder, ['npm', 'exec', '--call', 'node lab.js']), `${node} hollow\n`);
+      const texts = join(folder, 'node_modules/kubelab/dist/descriptions/io.k8s.api.core.v1.json');
+      assert.match(await readFile(texts, 'utf8'), /"PodSpec\.resources":"\w/);
     }
 
     before(async () => {

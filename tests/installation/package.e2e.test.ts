@@ -9,6 +9,7 @@ import { waitForTurn } from '@kubelab/component-base/testing';
 import { startEnvtest } from '../support/envtest.ts';
 import { install, pack, runIn } from '../support/package.ts';
 import { readRecording } from '../support/recording.ts';
+import { checkDescriptions } from './descriptions.ts';
 
 // Wait for other tests that build the package, because `npm pack` writes to the checkout's `dist`.
 await waitForTurn('built package');
@@ -48,10 +49,16 @@ suite('the installed package', { timeout: 600_000 }, () => {
     assert.equal((await run('node', ['--input-type=module', '-e', script])).trim(), 'function');
   });
 
-  test("the installed package's envtest binaries run a cluster", async (t) => {
+  test("the installed package's envtest binaries run a cluster that describes its API", async (t) => {
     const words = [`XDG_CACHE_HOME=${folder}/cache`, join('node_modules', '.bin', 'kubelab'), 'envtest'];
     const { admin } = await startEnvtest(t, (await run('env', [...words, '--controllers'])).trimEnd());
     assert.equal((await admin.list(Node)).items.length, 1);
+    await checkDescriptions(async (path) => JSON.stringify(await admin.raw('get', path)));
+  });
+
+  test('the packages that supply the texts of kubectl explain are not installed', () => {
+    for (const name of ['kubernetes-models', '@kubernetes/client-node'])
+      assert.equal(existsSync(join(folder, 'node_modules', name)), false, name);
   });
 
   test('the installed kubelab command runs the components, and shows the name "kubelab" in help and completions', async () => {
