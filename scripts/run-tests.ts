@@ -1,6 +1,7 @@
 /**
  * Runs the tests: `run-tests.ts [LANE] [WORD...] [--case PATTERN] [--jobs N] [--coverage]`. Words select files by their paths, and `--case`
- * selects tests by their titles. Without a lane it runs what `npm test` runs: the checks, `unit` and `smoke`.
+ * selects tests by their titles, which in `unit` include the file's path.
+ * Without a lane it runs what `npm test` runs: the checks, `unit` and `smoke`.
  *
  * The lanes are `unit` (needs nothing installed), `smoke` (one real lab), `e2e` (installation, every driver and every component as a real
  * process), `long` (slow and exhaustive tests), `beside` (a lab compared with Kubernetes) and `guest` (in a virtual machine).
@@ -83,7 +84,10 @@ async function runInParallel(
 }
 
 async function runLane(lane: Lane, busy?: Promise<void>): Promise<void> {
-  const files = filesOf(lane, words);
+  // Without a lane, `npm run check` has already run the project rules.
+  const files = filesOf(lane, words).filter(
+    (file) => wanted !== undefined || file !== 'scripts/tidy.test.ts',
+  );
   const jobs = Number(flags.jobs ?? JOBS[lane]);
   const isParallel = jobs > 1 && files.length > 1;
   // Coverage makes each process slow to start, so those runs share processes even with `--jobs 1`.

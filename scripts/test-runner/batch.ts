@@ -1,5 +1,6 @@
 /** Runs all the test files given on the command line in a single process. */
-import { after, before } from 'node:test';
+import { relative } from 'node:path';
+import { after, before, suite } from 'node:test';
 import { pathToFileURL } from 'node:url';
 
 const LINGER_MS = 5000;
@@ -7,7 +8,11 @@ const LINGER_MS = 5000;
 // Delay all tests until every file is loaded, because loading a file would disturb the timing of a running test.
 const loaded = Promise.withResolvers<void>();
 before(() => loaded.promise);
-for (const file of process.argv.slice(2)) await import(pathToFileURL(file).href);
+// Each file is a suite, so that its hooks apply only to its own tests, and its duration is reported.
+for (const file of process.argv.slice(2))
+  await new Promise<void>((next) => {
+    suite(relative('.', file), () => import(pathToFileURL(file).href).finally(next));
+  });
 
 // Force the process to exit, because a test that fails before closing its server would keep it alive. This hook runs after the test files'
 // own `after` hooks.

@@ -7,9 +7,9 @@ export type Lane = 'unit' | 'smoke' | 'e2e' | 'long' | 'beside' | 'guest';
 
 const read = (file: string) => readFileSync(join(ROOT, file), 'utf8');
 
-/** Reports whether the file imports `longTest`. Such a file contains tests for the `long` lane, even if it belongs to another lane. */
+/** Reports whether the file imports `longTest` or `repetitions`. The `long` lane runs such a file too. */
 export function hasLongTests(file: string): boolean {
-  return /^import \{[^}]*\blongTest\b/m.test(read(file));
+  return /^import \{[^}]*\b(longTest|repetitions)\b/m.test(read(file));
 }
 
 function laneOf(file: string): Lane {
@@ -45,24 +45,27 @@ export function usesEngine(file: string): boolean {
   return read(file).includes('reserveEngine(');
 }
 
-const BATCH_FILES_MAX = 16;
+const BATCH_FILES_MAX = 40;
 /**
- * Matches test files that need their own process, because hooks, top-level `await` and changes to process state would affect other files.
+ * Matches test files that need their own process, because top-level `await` and changes to process state would
+ * affect other files. Reading a variable with a default, such as a seed, changes nothing.
  */
 const NEEDS_OWN_PROCESS =
-  /^(before|after)(Each)?\(|^(\S.* )?await |process\.(env|chdir|argv)|\bmock\.|memoryUsage/m;
+  /^(\S.* )?await |process\.(env(?!\S+ \?\? )|chdir)|\bmock\.(timers|\w+\((process|globalThis|fs)\b)|memoryUsage/m;
+
+const packageOf = (file: string) => file.split('/', file.startsWith('scripts/') ? 1 : 2).join('/');
 
 /**
  * Groups the unit test files of each package into batches that share a process. Starting a process and loading the package takes longer
  * than running most test files.
  */
 export function batchesOf(files: readonly string[]): string[][] {
-  const groups = Map.groupBy(files, (file) =>
-    NEEDS_OWN_PROCESS.test(read(file)) ? file : file.split('/', 2).join('/'),
-  );
-  return [...groups.values()].flatMap((group) =>
+  const groups = Map.groupBy(files, (file) => (NEEDS_OWN_PROCESS.test(read(file)) ? file : packageOf(file)));
+  const batches = [...groups.values()].flatMap((group) =>
     Array.from({ length: Math.ceil(group.length / BATCH_FILES_MAX) }, (_, index) =>
       group.slice(index * BATCH_FILES_MAX, (index + 1) * BATCH_FILES_MAX),
     ),
   );
+  // Run the small batches last, so that all jobs finish at about the same time.
+  return batches.toSorted((a, b) => b.length - a.length);
 }

@@ -10,13 +10,16 @@ import { Summary } from './summary.ts';
 // Unset this variable, because it makes Node refuse to run test files from within a test.
 delete process.env['NODE_TEST_CONTEXT'];
 
-async function runFile(t: TestContext, source: string, limitMs = 60_000) {
+async function runFile(t: TestContext, source: string | string[], limitMs = 60_000) {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-runner-'));
   t.after(() => rmSync(folder, { recursive: true }));
-  const file = join(folder, 'example.test.ts');
-  writeFileSync(file, `import { test } from 'node:test';\n${source}`);
+  const files = [source].flat().map((code, index) => {
+    const file = join(folder, `${index}.test.ts`);
+    writeFileSync(file, `import { test } from 'node:test';\n${code}`);
+    return file;
+  });
   const summary = new Summary({});
-  const output = await text(runProcess([file], summary, { limitMs, isBatch: true }));
+  const output = await text(runProcess(files, summary, { limitMs, isBatch: true }));
   return { output, hasPassed: summary.hasPassed, lines: summary.lines().join('\n') };
 }
 
@@ -50,4 +53,15 @@ test('a test process fails if a process that it started has reported an internal
   const { hasPassed, output } = await runFile(t, source);
   assert.equal(hasPassed, false);
   assert.match(output, /reported internal errors:[^]*TypeError/);
+});
+
+test('a failing hook or import fails its own file, and the rest of the batch still runs', async (t) => {
+  const { lines } = await runFile(t, [
+    `test.before(() => { throw new Error('in a hook'); }); test('does not run', () => {});`,
+    `throw new Error('while loading');`,
+    `await new Promise((resolve) => setTimeout(resolve)); test('passes', () => {});`,
+  ]);
+  assert.match(lines, /^failed .*0\.test\.ts: .*hook/m);
+  assert.match(lines, /^failed .*1\.test\.ts: while loading/m);
+  assert.match(lines, /^1 passed/m);
 });

@@ -71,6 +71,11 @@ async function* eventsOf(files: readonly string[], options: ProcessOptions) {
       timer = setTimeout(() => stopping.abort(), EXIT_MS[exitsQuickly ? 'batch' : 'file']);
     }
     yield event;
+    // In a batch, each file is a suite, which reports its own duration.
+    if (type === 'test:summary' && data.file !== undefined && !isBatch) {
+      const message = `${files.join()} took ${Math.round(data.duration_ms / 1000)} s`;
+      yield { type: 'test:diagnostic', data: { message, nesting: 0, level: 'info' } } satisfies TestEvent;
+    }
   }
   clearTimeout(timer);
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { OUTPUT_BYTES_MAX, parseBody, parseHead } from './http-response.ts';
 
-fc.configureGlobal({ seed: 1, numRuns: 500 });
+fc.configureGlobal({ seed: 1 });
 
 function parse(text: string, isClosed = false): string | undefined {
   const head = parseHead(text);
@@ -22,7 +22,7 @@ test('a response that is cut anywhere is either incomplete or has its whole body
     assert.equal(parse(text), body);
     assert.equal(parse(text.slice(0, cut % text.length)) ?? body, body);
   });
-  fc.assert(property);
+  fc.assert(property, { numRuns: 500 });
 });
 
 test('any input gives a limited body or one of the known errors', () => {
@@ -44,5 +44,5 @@ test('any input gives a limited body or one of the known errors', () => {
       return /^Error: (net\/http: [ -~]*|invalid byte in chunk length)$/.test(String(error));
     }
   });
-  fc.assert(property);
+  fc.assert(property, { numRuns: 500 });
 });
