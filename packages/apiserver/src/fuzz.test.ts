@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { type Random, seededRandom } from '@kubelab/component-base';
+import { repetitions } from '@kubelab/component-base/testing';
 import { type Asked, Harness } from './testing/harness.ts';
 import { wholeBody } from './core/large-body.ts';
 
-const REQUEST_COUNT = Number(process.env['FUZZ_REQUESTS'] ?? 4000);
+const REQUEST_COUNT = Number(process.env['FUZZ_REQUESTS'] ?? repetitions(4000));
 const SEED = Number(process.env['FUZZ_SEED'] ?? 1);
 /** A generous limit, because other processes compete for the CPU. */
 const REQUEST_MS_MAX = 1000;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { repetitions } from '@kubelab/component-base/testing';
 import { Harness } from './testing/harness.ts';
 import { prepare, Sequence, type Server } from './testing/writes/sequence.ts';
 
@@ -14,7 +15,7 @@ test('generated writes to every kind never get a server error', async (t) => {
   };
   const description = await prepare(server);
   const accepted = new Set();
-  for (let index = 0; index < 4 * description.subjects.length; index++) {
+  for (let index = 0; index < repetitions(4) * description.subjects.length; index++) {
     const sequence = new Sequence(description, 1, index);
     for await (const [result] of sequence.run([server])) {
       const { code, request, body } = result ?? assert.fail();

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Deployment, Endpoints, type NewObject, Pod, ReplicaSet, Service } from '@kubelab/api';
 import { rfc3339, seededRandom } from '@kubelab/component-base';
+import { repetitions } from '@kubelab/component-base/testing';
 import fc from 'fast-check';
 import { deploymentController } from './deployment/controller.ts';
 import { endpointSliceController } from './endpoint-slice/controller.ts';
@@ -155,7 +156,7 @@ for (const [id, leaders] of [
         assert.equal(addresses.length, running.length, `${id}: endpoints`);
         harness.stop();
       }),
-      { numRuns: 40 },
+      { numRuns: repetitions(40) },
     );
   });
 }

@@ -5,7 +5,7 @@ import { cpuMillis, errors, isPodTerminal, Node, Pod } from '@kubelab/api';
 import { createEventRecorder, createInformerFactory, TransportError } from '@kubelab/client';
 import { FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
-import { FakeClock } from '@kubelab/component-base/testing';
+import { FakeClock, repetitions } from '@kubelab/component-base/testing';
 import fc from 'fast-check';
 import { buildProfile } from './profile.ts';
 import { Scheduler } from './scheduler.ts';
@@ -139,5 +139,5 @@ test('K5 SCHED-1 no node is ever overcommitted under random pod and node changes
     fc.array(fate, { minLength: 1, maxLength: 12 }),
     live,
   );
-  await fc.assert(property, { numRuns: Number(process.env['K5_RUNS'] ?? 150) });
+  await fc.assert(property, { numRuns: Number(process.env['K5_RUNS'] ?? repetitions(150)) });
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { repetitions } from '@kubelab/component-base/testing';
 import * as fc from 'fast-check';
 import { decodeObject } from '../codec/index.ts';
 import { applyDefaults, prepareForCreate, prepareForUpdate } from './prepare.ts';
@@ -50,6 +51,6 @@ test('random objects never cause an exception, only field errors', () => {
       }
       tableOf(rt, [other], { nowMs: 0 });
     }),
-    { numRuns: 800 },
+    { numRuns: repetitions(800) },
   );
 });

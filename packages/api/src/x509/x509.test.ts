@@ -7,13 +7,14 @@ import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
 import fc from 'fast-check';
 import { attempt } from '@kubelab/component-base';
+import { repetitions } from '@kubelab/component-base/testing';
 import { certificateOfDer, namesOfCertificate } from './certificate.ts';
 import { certificateRequestOfDer, certificateRequestOfPem } from './certificate-request.ts';
 import { isEmailAddress } from './email-address.ts';
 import { pemBlocks } from './pem.ts';
 import { publicKeyOf, weaknessOf } from './public-key.ts';
 
-fc.configureGlobal({ seed: 36 });
+fc.configureGlobal({ seed: 1 });
 
 const NAMES = 'subjectAltName=DNS:a.example,DNS:b,IP:10.0.0.1,IP:fd00::1,email:x@y.example,URI:spiffe://z/q';
 
@@ -94,7 +95,7 @@ suite('certificate requests', () => {
         if (found !== undefined && found.signatureProblem() === undefined)
           assert.equal(found.commonName, 'system:node:n');
       }),
-      { numRuns: 2000 },
+      { numRuns: repetitions(2000) },
     );
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (any) => {
@@ -103,7 +104,7 @@ suite('certificate requests', () => {
           undefined,
         );
       }),
-      { numRuns: 2000 },
+      { numRuns: repetitions(2000) },
     );
   });
 });

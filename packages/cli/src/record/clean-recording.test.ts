@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deflateSync, gunzipSync, gzipSync, inflateSync } from 'node:zlib';
+import { repetitions } from '@kubelab/component-base/testing';
 import type { Recording } from '@kubelab/inspect/recording';
 import { DATA_START, packRecording, unpackedText } from '@kubelab/inspect/recording-file';
 import fc from 'fast-check';
@@ -143,7 +144,7 @@ test('REC-1 a secret value cannot be recovered from the file, however its encodi
       assert.ok(!canRecover(hidden, fileOf(cleanRecording(raw, []))), copy);
     }),
     {
-      numRuns: 100,
+      numRuns: repetitions(100),
       examples: [
         [
           ['Qaa7'],

@@ -14,3 +14,9 @@ const ignore: Declare = () => undefined;
 export const isThorough = process.env['KUBELAB_TEST_THOROUGH'] === '1';
 export const test: Declare = isThorough ? ignore : nodeTest;
 export const longTest: Declare = isThorough ? nodeTest : ignore;
+
+/**
+ * Returns how often a randomized test repeats its work: a fifth of `full` by default. `npm run test:long` runs
+ * the files that import this function again, with the full count.
+ */
+export const repetitions = (full: number): number => (isThorough ? full : Math.ceil(full / 5));

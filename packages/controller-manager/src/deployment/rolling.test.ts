@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Deployment, ReplicaSet } from '@kubelab/api';
 import { type Random, seededRandom } from '@kubelab/component-base';
+import { repetitions } from '@kubelab/component-base/testing';
 import fc from 'fast-check';
 import { sum } from '../shared/objects.ts';
 import { draftOf } from './draft.ts';
@@ -212,6 +213,6 @@ test('K2 a rollout stays within maxSurge and maxUnavailable despite random failu
         assert(rollout.isDone(), `not done after ${calm} calm steps`);
       },
     ),
-    { numRuns: 500 },
+    { numRuns: repetitions(500) },
   );
 });

@@ -10,6 +10,7 @@ import {
   ServiceAccount,
 } from '@kubelab/api';
 import { failing, type FakeKubeClient } from '@kubelab/client/testing';
+import { repetitions } from '@kubelab/component-base/testing';
 import fc from 'fast-check';
 import { type Harness, podSpec, startHarness } from '../testing/harness.ts';
 import { garbageCollector } from './controller.ts';
@@ -299,7 +300,7 @@ test('GC-1 K3 in random owner graphs, an object is deleted exactly when all its 
         assert(owners.length === 0 || owners.some(isAlive), `${metadata.name} outlived its owners`);
       }
     }),
-    { numRuns: 150 },
+    { numRuns: repetitions(150) },
   );
 });
 

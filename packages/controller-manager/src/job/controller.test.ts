@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { getCondition, Job, type NewObject, Pod } from '@kubelab/api';
 import { failing, type FakeKubeClient } from '@kubelab/client/testing';
+import { repetitions } from '@kubelab/component-base/testing';
 import fc from 'fast-check';
 import { podSpec, startHarness, type Harness } from '../testing/harness.ts';
 import { ttlAfterFinishedController } from '../ttl-after-finished/controller.ts';
@@ -352,7 +353,7 @@ test('JOB-1 every finished pod is counted once, despite failed writes and pod de
         want,
       );
     }),
-    { numRuns: 60 },
+    { numRuns: repetitions(60) },
   );
 });
 

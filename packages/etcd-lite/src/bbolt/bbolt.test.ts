@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { must } from '@kubelab/component-base';
+import { repetitions } from '@kubelab/component-base/testing';
 import fc from 'fast-check';
 import { MemoryDisk } from '../testing/memory-disk.ts';
 import { decodeMeta, fnv64a, PAGE_BYTES, readPageHeader } from './format.ts';
@@ -189,7 +190,7 @@ describe('bbolt files', () => {
           assert.ok(error instanceof DatabaseDamagedError, String(error));
         }
       }),
-      { numRuns: 1500 },
+      { numRuns: repetitions(1500) },
     );
   });
 });

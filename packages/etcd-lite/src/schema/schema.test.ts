@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { must } from '@kubelab/component-base';
+import { repetitions } from '@kubelab/component-base/testing';
 import fc from 'fast-check';
 import { DatabaseDamagedError, DatabaseReader } from '../bbolt/reader.ts';
 import { type BucketSource, bucketOf, piecesOf, planDatabase } from '../bbolt/writer.ts';
@@ -273,7 +274,7 @@ describe("etcd's database", () => {
           assert.ok(error instanceof DatabaseDamagedError, String(error));
         }
       }),
-      { numRuns: 3000 },
+      { numRuns: repetitions(3000) },
     );
   });
 
