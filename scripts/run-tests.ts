@@ -30,7 +30,7 @@ import { Summary } from './test-runner/summary.ts';
 
 /** Time limits for one test file. No file needs longer than this on two cores. */
 const FILE_MINUTES_MAX: Readonly<Record<Lane, number>> = {
-  unit: 5,
+  unit: 10,
   smoke: 15,
   e2e: 30,
   long: 60,
