@@ -29,11 +29,11 @@ async function checkExample(lab: TestLab): Promise<void> {
   const spec = podSpec({ envFrom: [{ secretRef: { name: 'login' } }] });
   const shop = { ...workload('Deployment', spec), metadata: { name: 'shop' } };
   await lab.kubectlOk(['create', '-f', '-'], { input: JSON.stringify(shop) });
-  await lab.kubectlOk(['create', 'namespace', 'demo']);
-  await lab.kubectlOk(['-n', 'demo', 'create', '-f', '-'], { input: JSON.stringify(shop) });
-  await lab.kubectlOk(['-n', 'demo', 'expose', 'deployment/shop', '--port=80']);
+  await lab.kubectlOk(['create', 'namespace', 'staging']);
+  await lab.kubectlOk(['-n', 'staging', 'create', '-f', '-'], { input: JSON.stringify(shop) });
+  await lab.kubectlOk(['-n', 'staging', 'expose', 'deployment/shop', '--port=80']);
   const masked = (text: string) => text.replaceAll(/shop-\w+-\w+/g, 'POD');
-  const examples = { 'README.md': 'why -n demo', 'docs/troubleshooting.md': 'why deployment/shop' };
+  const examples = { 'README.md': 'why -n staging', 'docs/troubleshooting.md': 'why deployment/shop' };
   const isShown = async () => {
     for (const [page, command] of Object.entries(examples)) {
       const answer = masked(await lab.ok(command.split(' ')));
@@ -42,7 +42,7 @@ async function checkExample(lab: TestLab): Promise<void> {
     return true;
   };
   await eventually('why prints the examples', isShown, 60_000, 500);
-  await lab.kubectlOk(['delete', 'deployment/shop', 'namespace/demo']);
+  await lab.kubectlOk(['delete', 'deployment/shop', 'namespace/staging']);
 }
 
 /** Checks that `why` and `trace` accept the same forms of arguments as kubectl. */
