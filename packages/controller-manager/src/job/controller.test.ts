@@ -396,3 +396,21 @@ test('with podReplacementPolicy Failed, a terminating pod that was never schedul
   await harness.quiet();
   assert.deepEqual([status(harness)?.failed, status(harness)?.terminating], [undefined, 1]);
 });
+
+test('JOB-1 a pod that a deposed leader has counted is not counted again while the cache shows its finalizer', async (t) => {
+  const harness = await start();
+  t.after(harness.stop);
+  let isBlocked = true;
+  const fail = failing({ verb: 'patch', resource: 'pods' }, undefined, 1000);
+  harness.client.intercept((action) => (isBlocked ? fail(action) : undefined));
+  await finish(harness, running(harness)[0], 'Succeeded');
+  assert.equal(status(harness)?.uncountedTerminatedPods?.succeeded?.length, 1);
+  harness.client.mutate(Job, 'default/sum', (job) => {
+    job.status = { ...job.status, succeeded: 1, uncountedTerminatedPods: {} };
+  });
+  await harness.quiet();
+  isBlocked = false;
+  await harness.pass(10_000);
+  assert.deepEqual([status(harness)?.succeeded, status(harness)?.uncountedTerminatedPods], [1, {}]);
+  assert.equal(harness.client.objects(Pod).filter(({ metadata }) => metadata.finalizers?.length).length, 2);
+});

@@ -31,7 +31,7 @@ import { restAfter } from '../shared/rest.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import { ifThere, patchSeen } from '../shared/writes.ts';
-import { isTracked, TRACKING } from './count.ts';
+import { isTracked, TRACKING, uncountedUids } from './count.ts';
 import { INDEX, INDEX_FAILURES, INDEX_IGNORED_FAILURES } from './indexes.ts';
 import {
   decidedCondition,
@@ -60,6 +60,8 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
   });
   /** Each Job's `resourceVersion` before its last status write, by UID. Used to detect a stale cache. */
   const replaced = new Map<string, string>();
+  /** UIDs of pods that are counted, although the cache shows their finalizer. A deposed leader causes this. */
+  const counted = new Set<string>();
 
   return {
     name: 'job',
@@ -74,9 +76,18 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
       pods.addHandler({ onAdd: wakeOrphan, onUpdate: (_old, pod) => wakeOrphan(pod) });
       jobs.addHandler({ onDelete: ({ metadata }) => pods.ownedBy(metadata.uid).forEach(wakeOrphan) });
       jobs.addHandler({ onDelete: ({ metadata }) => void replaced.delete(metadata.uid) });
+      jobs.addHandler({ onUpdate: rememberCounted });
+      pods.addHandler({ onDelete: ({ metadata }) => void counted.delete(metadata.uid) });
     },
     reconcile,
   };
+
+  function rememberCounted(old: CachedJob, job: CachedJob): void {
+    const moved = uncountedUids(old).difference(uncountedUids(job));
+    if (moved.size === 0) return;
+    for (const { metadata } of pods.ownedBy(job.metadata.uid).filter(isTracked))
+      if (moved.has(metadata.uid)) counted.add(metadata.uid);
+  }
 
   function jobOf(pod: CachedPod): CachedJob | undefined {
     const ref = controllerOf(pod);
@@ -102,6 +113,12 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     }
     const mayWrite = ownedPods.areMet(job);
     const owned = await ownedPods.claim(job);
+    const leftovers = owned.filter((pod) => isTracked(pod) && counted.has(pod.metadata.uid));
+    if (leftovers.length > 0) {
+      // JOB-1: a plan would count these pods again, so wait until the cache shows them without the finalizer.
+      await allOrThrow(leftovers.map(release));
+      return done;
+    }
     const plan = planJob(job, owned, clock.now(), rfc3339(clock.now()));
     const error = mayWrite ? await writePods(job, plan) : undefined;
     const status = mayWrite && error === undefined ? statusAfterWrites(plan) : plan.status;

@@ -58,6 +58,11 @@ export function tally(job: Cached<Job>, pods: readonly CachedPod[]): { succeeded
   };
 }
 
+export function uncountedUids({ status }: Cached<Job>): Set<string> {
+  const { succeeded = [], failed = [] } = status?.uncountedTerminatedPods ?? {};
+  return new Set([...succeeded, ...failed]);
+}
+
 export interface Ledger {
   /** Pods whose finalizer can be removed once the status is written. */
   readonly release: readonly CachedPod[];
