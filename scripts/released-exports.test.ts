@@ -11,9 +11,6 @@ import { importsOf, readSourceFiles } from './tidy/source-files.ts';
  * Only the names of values are checked, not types or signatures.
  *
  * bf6499fe exposed source files as `@kubelab/lab/*`, `@kubelab/learn/*` and `@kubelab/supervisor/containers/*`.
- * These of their names have no counterpart any more, and are not listed: changedVolumes, restoreFiles,
- * manifestToPlace, writeManifest, newestLog, hostedLog, dashboardFlags and controlUrl in lab, and
- * containerSite, usageOfContainers, isOfCompose and HostRoutes in supervisor.
  */
 const released = readFileSync(new URL('released-exports.txt', import.meta.url), 'utf8');
 

@@ -12,6 +12,8 @@ const RESOLVERS = [
   /^packages\/lab\/src\/(drivers|compose)\//,
   /^packages\/cli\/src\/up\/(request|choose-driver|choose-parts|choose-runtime)\.ts$/,
   /^packages\/cli\/src\/kind\/core\/cluster-config\.ts$/,
+  // Keeps the released export `isOfCompose`, which kubelab itself does not call.
+  /^packages\/supervisor\/src\/containers\/released\.ts$/,
 ];
 
 const DRIVER = "'(?:docker|netns|hollow|compose)'";

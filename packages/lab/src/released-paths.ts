@@ -3,7 +3,8 @@
  * names that they had. kubelab itself does not import them.
  */
 import { hostOf as hostAmong } from './core/control-plane-pods.ts';
-import type { MemberKind } from './core/plan.ts';
+import { dashboardFlags as dashboardArguments } from './core/member-command.ts';
+import type { LabPlan, MemberKind, MemberPlan } from './core/plan.ts';
 
 export { isPodReady as isReady, isPodTerminal as hasEnded } from '@kubelab/api/pods';
 export { upstreamLeaders } from './api.ts';
@@ -62,7 +63,7 @@ export {
   VNI_MAX,
 } from './core/joining.ts';
 export { lastError, readableLine } from './core/last-error.ts';
-export { masters, memberCommand, pageUrl, registryForward } from './core/member-command.ts';
+export { controlUrl, masters, memberCommand, pageUrl, registryForward } from './core/member-command.ts';
 export { asRanges, listNames, namesOf } from './core/member-ranges.ts';
 export { marksPatch } from './core/node-marks.ts';
 export {
@@ -198,6 +199,7 @@ export { checkKernel, HostRoutes } from './drivers/netns/released.ts';
 export { hostedStatus, placeManifest } from './drivers/netns/static-pods.ts';
 export { ProcessDriver } from './drivers/process-driver.ts';
 export { processSpec } from './drivers/process-spec.ts';
+export { hostedLog, manifestToPlace, newestLog, writeManifest } from './drivers/released.ts';
 export {
   moveManifestAway,
   moveManifestAway as removeManifest,
@@ -286,6 +288,7 @@ export { endPods, POLL_MS } from './saves/end-pods.ts';
 export { goBack } from './saves/go-back.ts';
 export { labSite } from './saves/lab-site.ts';
 export { takeTurn } from './saves/lock.ts';
+export { changedVolumes, restoreFiles } from './saves/released.ts';
 export { Reset } from './saves/reset.ts';
 export { FIRST_READY, requireSaveName, SaveFolder } from './saves/save-folder.ts';
 export { saveFirstReady, saveLab } from './saves/save.ts';
@@ -302,4 +305,13 @@ export const probeHollow = () => Promise.resolve({ ok: true });
 export function hostOf(kind: MemberKind, index: number, controlPlaneCount: number): string | undefined {
   const nodes = Array.from({ length: controlPlaneCount }, (_, at) => `node-${at + 1}`);
   return hostAmong(kind, index, nodes);
+}
+
+export function dashboardFlags(
+  plan: LabPlan,
+  member: MemberPlan,
+  config: string,
+): Readonly<Record<string, string | undefined>> {
+  const words = dashboardArguments(plan, member, { config, data: '' });
+  return Object.fromEntries(words.map((word) => word.slice(2).split(/=(.*)/s, 2) as [string, string]));
 }

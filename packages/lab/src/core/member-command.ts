@@ -460,7 +460,7 @@ export function flagList(flags: FlagValues, prefix = '--'): string[] {
   );
 }
 
-function dashboardFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): string[] {
+export function dashboardFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): string[] {
   return flagList({
     lab: plan.name,
     listen: `${describeLab(plan).publishesPorts ? '0.0.0.0' : '127.0.0.1'}:${member.ports.http}`,
@@ -482,7 +482,7 @@ function apiServers(plan: LabPlan, port: 'rest' | 'grpc', scheme = ''): string {
 }
 
 /** Returns the URL of the control service, which runs in the supervisor, or in the image server if the lab has no supervisor. */
-function controlUrl(plan: LabPlan, member: MemberPlan | undefined): string | undefined {
+export function controlUrl(plan: LabPlan, member: MemberPlan | undefined): string | undefined {
   if (describeLab(plan).hasSupervisor)
     return member === undefined ? undefined : `https://127.0.0.1:${member.ports.control}`;
   const images = membersOf(plan, 'images')[0];

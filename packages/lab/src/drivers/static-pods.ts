@@ -86,7 +86,7 @@ export async function placePodFiles(
   await rm(node.stopMark, { force: true });
 }
 
-function digestOf(text: string): string {
+export function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
@@ -111,7 +111,7 @@ export async function withoutManifests(lab: DriverLab): Promise<MemberPlan[]> {
 }
 
 /** The `/etc/kubernetes` folder of a member's node. The node's root user can create symlinks in it, which the host must not follow. */
-class NodeConfig {
+export class NodeConfig {
   /** A folder for checksums and temporary files. It is outside `/etc/kubernetes`, but on the same file system. */
   readonly #privateFolder: string;
   /** A marker file that shows that kubelab itself, and not the user, has moved the member's manifest away. */

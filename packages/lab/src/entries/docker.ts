@@ -42,5 +42,5 @@ export { hostedProcesses } from '../drivers/docker/released.ts';
 export { refuseAlone } from '../drivers/docker/shared-container.ts';
 export { moveManifest, signalHosted } from '../drivers/docker/static-pods.ts';
 export { parseStats } from '../drivers/docker/inside/container-lab.ts';
-export { chooseNode, routeScript } from '../drivers/docker/inside/host-routes.ts';
+export { chooseNode, ContainerRoutes, routeScript } from '../drivers/docker/inside/host-routes.ts';
 export { findOwnLab, kindOf, listContainers } from '../drivers/docker/inside/list.ts';

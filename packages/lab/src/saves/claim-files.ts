@@ -139,7 +139,7 @@ export class VolumeRestore implements AsyncDisposable {
   }
 }
 
-async function digestsAt(place: Place, ownStaging = ''): Promise<Digests> {
+export async function digestsAt(place: Place, ownStaging = ''): Promise<Digests> {
   if (place.isEmpty === true) return {};
   const lines = (await runAt(place, ['sh', '-c', DIGESTS, place.path, ownStaging])).matchAll(
     /^(\S+) (\w+) /gm,
