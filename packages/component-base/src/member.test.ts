@@ -55,3 +55,10 @@ test('a component that fails to start releases the resources that it had already
   await assert.rejects(start(['--id=b', '--fail=fatal']), /the disk is full/);
   assert.deepEqual(steps, ['a closes the store', 'b closes the store', 'b closes the port']);
 });
+
+test('the help for --config mentions YAML only if the component has its own reader', async () => {
+  const member = { name: 'probe', summary: '', flags, start: async () => {} };
+  const readConfig = () => ({ values: {}, ignored: [] });
+  await assert.rejects(startMember(member, ['--help']), { hint: /a JSON file/ });
+  await assert.rejects(startMember({ ...member, readConfig }, ['--help']), { hint: /a YAML or JSON file/ });
+});

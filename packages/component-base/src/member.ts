@@ -94,6 +94,13 @@ const COMMON_FLAGS = {
   config: { type: 'string', description: 'a JSON file that maps flag names to values' },
 } as const satisfies FlagSpecs;
 
+/** Describes `--config` for a component that has `readConfig`. */
+const YAML_CONFIG_FLAG = {
+  type: 'string',
+  description:
+    "a YAML or JSON file in upstream's configuration format, or one that maps flag names to values",
+} as const;
+
 /**
  * Starts a component in this process. Rejects, leaving nothing running, if a flag is invalid or startup fails. By default, a fatal error is
  * logged and stops only this component.
@@ -199,11 +206,12 @@ export async function prepareMember<S extends FlagSpecs>(
 }
 
 function usualArguments<S extends FlagSpecs>(
-  { name, summary, flags }: ComponentOptions<S>,
+  { name, summary, flags, readConfig }: ComponentOptions<S>,
   argv: readonly string[],
 ): Arguments {
   if (!argv.includes('--help') && !argv.includes('-h')) return { argv, notices: [] };
-  return helpText(`kubelab ${name} [flags]`, summary, { ...COMMON_FLAGS, ...flags });
+  const config = readConfig === undefined ? COMMON_FLAGS.config : YAML_CONFIG_FLAG;
+  return helpText(`kubelab ${name} [flags]`, summary, { ...COMMON_FLAGS, config, ...flags });
 }
 
 function readFlags<S extends FlagSpecs>(

@@ -14,7 +14,7 @@ test('a container does not start if it requests an AppArmor profile that the nod
   const problem = (spec: Partial<PodObject['spec']>, features = NO_FEATURES) =>
     securityModuleProblem(pod(spec), { name: 'c' }, features);
   const localhost = { securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'web' } } };
-  assert.match(problem(localhost) ?? '', /AppArmor is not enabled/);
+  assert.match(problem(localhost) ?? '', /needs both the Docker runtime and AppArmor/);
   assert.equal(problem(localhost, ALL), undefined);
   assert.equal(problem({ securityContext: { appArmorProfile: { type: 'Unconfined' } } }), undefined);
   assert.equal(problem({}), undefined);

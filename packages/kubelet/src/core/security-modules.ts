@@ -13,7 +13,7 @@ export function securityModuleProblem(
 ): string | undefined {
   const profile = appArmorProfile(pod, container);
   if (profile !== undefined && profile.type !== 'Unconfined' && !features.appArmor)
-    return 'cannot enforce AppArmor: AppArmor is not enabled on the host';
+    return 'cannot enforce AppArmor: the node needs both the Docker runtime and AppArmor on the host';
   return undefined;
 }
 
