@@ -9,6 +9,7 @@ import {
   Namespace,
   Node,
   PersistentVolume,
+  PersistentVolumeClaim,
   Pod,
   ResourceQuota,
   type ResourceType,
@@ -140,6 +141,15 @@ export class User {
         await this.#patch('uncordon', Node, node, { unschedulable: null });
     for (const pod of state.all(Pod))
       if (this.#strays.has(pod.metadata.uid)) await this.#delete('delete a stray pod', Pod, pod);
+    // As in Kubernetes, a pod in foreground deletion waits for the claim that it owns, which waits for the pod.
+    for (const pod of state.all(Pod))
+      if (
+        pod.metadata.finalizers?.includes('foregroundDeletion') &&
+        state.ownedBy(pod, PersistentVolumeClaim).length > 0
+      )
+        await this.#send('remove a finalizer', nameOf(pod), (client) =>
+          client.patch(Pod, pod.metadata, { metadata: { finalizers: null } }, { type: 'merge' }),
+        );
     for (const job of state.all(CronJob))
       if (job.spec.suspend !== true) await this.#patch('suspend', CronJob, job, { suspend: true });
     for (const limits of state.all(ResourceQuota))
