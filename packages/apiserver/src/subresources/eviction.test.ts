@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { settle } from '@kubelab/component-base/testing';
 import { Harness } from '../testing/harness.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
@@ -58,4 +59,26 @@ test('an unsupported verb is rejected before its options are checked', async () 
 test('an Eviction of an unknown version is rejected', async () => {
   const body = { apiVersion: 'policy/v2', kind: 'Eviction', metadata: { name: 'any' } };
   assert.equal((await api.ask(`POST ${PODS}/any/eviction`, { body })).code, 400);
+});
+
+test('an eviction respects a budget although the cache has not seen it, or that the pod is running', async () => {
+  const labels = { name: 'late' };
+  await api.make(PODS, {
+    metadata: { name: 'late', labels },
+    spec: { nodeName: 'n', containers: [{ name: 'late', image: 'x' }] },
+  });
+  await api.server.objects.upToDate();
+  api.store.holdBack(true);
+  await api.ask(`PATCH ${PODS}/late/status`, {
+    body: { status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] } },
+    type: 'application/merge-patch+json',
+  });
+  await api.make('/apis/policy/v1/namespaces/default/poddisruptionbudgets', {
+    metadata: { name: 'late' },
+    spec: { selector: { matchLabels: labels }, minAvailable: 1 },
+  });
+  const eviction = evict('late');
+  await settle();
+  api.store.holdBack(false);
+  assert.equal((await eviction).code, 429);
 });

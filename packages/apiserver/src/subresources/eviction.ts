@@ -50,6 +50,8 @@ export async function evictPod(call: Call, registry: Registry, lookup: Lookup): 
   };
   await registry.admission.admit(attributes);
   await registry.admission.validate(attributes);
+  // A stale cache could lack the budget, or show a running pod as Pending, which is exempt from it.
+  await registry.objects.upToDate();
   const pod = await podOf(lookup, call.info);
   checkDeletionOptions(options);
   const budget = isExemptFromBudgets(pod) ? undefined : budgetOf(pod, lookup);
