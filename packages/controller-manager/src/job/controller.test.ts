@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getCondition, Job, type NewObject, Pod } from '@kubelab/api';
+import { getCondition, Job, newControllerRef, type NewObject, Pod } from '@kubelab/api';
 import { failing, type FakeKubeClient } from '@kubelab/client/testing';
 import { repetitions } from '@kubelab/component-base/testing';
 import fc from 'fast-check';
@@ -413,4 +413,22 @@ test('JOB-1 a pod that a deposed leader has counted is not counted again while t
   await harness.pass(10_000);
   assert.deepEqual([status(harness)?.succeeded, status(harness)?.uncountedTerminatedPods], [1, {}]);
   assert.equal(harness.client.objects(Pod).filter(({ metadata }) => metadata.finalizers?.length).length, 2);
+});
+
+test('JOB-1 a pod keeps its finalizer while its Job exists but is not in the cache', async (t) => {
+  const { client, pass, stop } = await startHarness((deps) => [jobController(deps)]);
+  t.after(stop);
+  for (const verb of ['watch', 'list'] as const)
+    client.intercept(failing({ verb, resource: 'jobs' }, undefined, 1000));
+  client.dropWatches();
+  await pass(10_000);
+  const ownerReferences = client.seed(Job, sum()).map((job) => newControllerRef(job, Job));
+  const metadata = { name: 'early', namespace: 'default', labels, finalizers: [TRACKING], ownerReferences };
+  client.seed(Pod, { metadata, spec: podSpec });
+  const finalizers = () => client.find(Pod, 'default/early')?.metadata.finalizers ?? [];
+  await pass(10_000);
+  assert.deepEqual(finalizers(), [TRACKING]);
+  client.removeNow(Job, 'default/sum');
+  await pass(10_000);
+  assert.deepEqual(finalizers(), []);
 });

@@ -1,6 +1,6 @@
 /**
  * Job controller — runs pods until enough of them have succeeded.
- * Reads: jobs, pods (cache). Writes: pods (and their tracking finalizer), jobs/status.
+ * Reads: jobs, pods (cache), an orphaned pod's job (live). Writes: pods (and their tracking finalizer), jobs/status.
  * Invariants
  *   JOB-1  every finished pod is counted exactly once: its finalizer is removed only after a status that lists it
  *          was written, and it
@@ -46,6 +46,7 @@ import {
 const WORKERS = 5;
 /** Prefix of queue keys for pods whose job is gone. */
 const ORPHAN = 'orphan:';
+const UNSEEN_JOB_RETRY_MS = 1000;
 
 export function jobController(deps: ControllerDeps): ControllerSpec {
   const { client, informers, events, clock } = deps;
@@ -96,11 +97,7 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
   }
 
   async function reconcile(key: ObjectKey): Promise<Result> {
-    if (key.startsWith(ORPHAN)) {
-      const pod = pods.get(key.slice(ORPHAN.length));
-      if (pod !== undefined && isTracked(pod) && jobOf(pod) === undefined) await release(pod);
-      return done;
-    }
+    if (key.startsWith(ORPHAN)) return await releaseOrphan(pods.get(key.slice(ORPHAN.length)));
     const job = jobs.get(key);
     if (job === undefined) return done;
     if (replaced.get(job.metadata.uid) === job.metadata.resourceVersion) return done; // JOB-4
@@ -170,6 +167,20 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     if (after === before) return;
     if (after === 'True') events.event(job, 'Normal', 'Suspended', 'Job suspended');
     else events.event(job, 'Normal', 'Resumed', 'Job resumed');
+  }
+
+  /** Asks the API server whether the Job is gone, because the cache may not have seen a new Job yet (JOB-1). */
+  async function releaseOrphan(pod: CachedPod | undefined): Promise<Result> {
+    if (pod === undefined || !isTracked(pod) || jobOf(pod) !== undefined) return done;
+    const ref = controllerOf(pod);
+    if (ref?.kind === Job.kind) {
+      const live = await ifThere(() =>
+        client.get(Job, { namespace: pod.metadata.namespace, name: ref.name }),
+      );
+      if (live?.metadata.uid === ref.uid) return { requeueAfterMs: UNSEEN_JOB_RETRY_MS };
+    }
+    await release(pod);
+    return done;
   }
 
   async function release(pod: CachedPod): Promise<void> {
