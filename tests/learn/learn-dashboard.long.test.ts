@@ -154,7 +154,7 @@ suite('the lesson controls in the dashboard', {
       }
       await button('packages/kubelet/src/core/plan-pod.ts').click();
       const lines = (await page.locator('.lesson-source').textContent()) ?? '';
-      assert.match(lines, /^\S[^]*start\.push/);
+      assert.match(lines, /^\S[^]*toStart\.push/);
       const source = readFileSync(join(ROOT, 'packages/kubelet/src/core/plan-pod.ts'), 'utf8');
       assert.ok(lines.split('\n').every((line) => source.includes(line)));
     });
