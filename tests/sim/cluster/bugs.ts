@@ -18,6 +18,7 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   },
   {
     name: 'address-taken-from-cache',
+    seed: 15,
     file: 'apiserver/src/objects/objects.ts',
     from: '[storeKey, ...claims.map((claim) => claim.key)].map((absent)',
     to: '[storeKey].map((absent)',
@@ -31,7 +32,7 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   },
   {
     name: 'failed-binding-not-retried',
-    seed: 4,
+    seed: 8,
     file: 'scheduler/src/scheduler.ts',
     from: 'this.#retry(queued, `binding rejected:',
     to: 'void (queued, `binding rejected:',
@@ -45,7 +46,7 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   },
   {
     name: 'pod-stays-unready',
-    seed: 14,
+    seed: 139,
     file: 'kubelet/src/pods/status-writer.ts',
     from: 'return inApi !== undefined && inApi.status !== ours.status;',
     to: 'return false;',
@@ -74,7 +75,7 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   },
   {
     name: 'eviction-is-forced',
-    seed: 22,
+    seed: 26,
     file: 'controller-manager/src/shared/pod-condition.ts',
     from: 'await client.delete(Pod, refOf(pod), {',
     to: 'await client.delete(Pod, refOf(pod), { gracePeriodSeconds: 0,',
