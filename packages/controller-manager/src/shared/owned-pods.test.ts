@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DaemonSet, Job, Node, objectKey, Pod, ReplicaSet, type ResourceType } from '@kubelab/api';
+import { DaemonSet, Job, type KubeObject, Node, objectKey, Pod, ReplicaSet } from '@kubelab/api';
 import { must } from '@kubelab/component-base';
 import { daemonSetController } from '../daemon-set/controller.ts';
 import { jobController } from '../job/controller.ts';
@@ -28,7 +28,7 @@ for (const [type, controller] of [
     );
     client.dropWatches();
     await pass(10_000);
-    client.seed(type as ResourceType, owner);
+    client.seed<KubeObject>(type, owner);
     await pass(10_000);
     client.removeNow(Pod, objectKey(must(client.objects(Pod)[0])));
     client.forgetHistory();
