@@ -50,6 +50,11 @@ suite('the node image', { skip, timeout: 1_800_000 }, () => {
     assert.equal(await inImage('find /kubelab /root /tmp /machine -maxdepth 2 -name "*npmrc" || true'), '');
   });
 
+  test('the image can format and expand the device of a local volume', async () => {
+    const script = 'truncate -s 16M /disk; mkfs.ext4 -qF /disk; truncate -s 32M /disk; resize2fs /disk';
+    assert.match(await inImage(script), /is now \d+ /);
+  });
+
   test('the image credits the texts of kubectl explain', async () => {
     assert.match(await inImage('cat /kubelab/NOTICE'), /kubectl explain/);
   });
