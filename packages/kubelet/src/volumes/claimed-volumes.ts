@@ -1,20 +1,21 @@
 import { nodeSelectorMatcher, type PersistentVolume, storageCapacity } from '@kubelab/api';
-import type { KubeClient } from '@kubelab/client';
 import { pathExists } from '@kubelab/component-base/path-exists';
+import type { KubeletContext } from '../context.ts';
 import { type NodeObject, podContainers, type PodObject, type VolumeSpec } from '../core/types.ts';
 import type { BlockDevices } from './block-devices.ts';
 import { type BoundClaim, boundClaim, unservedSource, unusableClaim } from './claims.ts';
 import { type DriverVolumes, missingDriver } from './driver-volumes.ts';
+import { growVolume } from './grow-volume.ts';
 import { type HostPathGuard, setUpHostPath } from './host-path.ts';
 import type { LabVolumes } from './lab-volumes.ts';
-import { LocalDevices } from './local-devices.ts';
+import { expandFileSystem, LocalDevices } from './local-devices.ts';
+import { updateLoopSize } from './loop-devices.ts';
 import type { NfsVolumes } from './nfs-volumes.ts';
 import { takeOwnership } from './ownership.ts';
 import type { PreparedVolume } from './pod-volumes.ts';
 import { MountError } from './volume-error.ts';
 
-export interface ClaimedVolumesOptions {
-  readonly client: KubeClient;
+export interface ClaimedVolumesOptions extends Pick<KubeletContext, 'client' | 'event'> {
   /** Returns this node, or undefined if it is not registered. */
   readonly node?: () => NodeObject | undefined;
   readonly guard: HostPathGuard;
@@ -97,7 +98,16 @@ async function setUpSource(
   if (groupId !== undefined && local !== undefined && !isBlock)
     await takeOwnership(path, groupId, fsGroupChangePolicy);
   const type = local === undefined ? (hostPath?.type ?? '') : 'Directory';
-  return { path: await asDevice(path), hostPathType: isMountable ? undefined : type };
+  const prepared = await asDevice(path);
+  const canGrow = local !== undefined && !isReadOnly;
+  if (canGrow)
+    await growVolume(options, pod, bound, async () => {
+      // For a folder, only the claim's size changes.
+      if (isMountable) await expandFileSystem(prepared);
+      if (isBlock) await updateLoopSize(prepared);
+      return true;
+    });
+  return { path: prepared, hostPathType: isMountable ? undefined : type, needsRefresh: canGrow };
 }
 
 /**

@@ -3,7 +3,7 @@ import { errorMessage } from '@kubelab/component-base';
 import { expecting } from '@kubelab/component-base/errors';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { runCommand } from '../machine/commands.ts';
-import { loopDevice } from './loop-devices.ts';
+import { loopDevice, updateLoopSize } from './loop-devices.ts';
 import { PodMounts } from './pod-mounts.ts';
 import { VolumeError } from './volume-error.ts';
 
@@ -61,6 +61,16 @@ async function mountDevice(folder: string, source: LocalDevice): Promise<void> {
     // Detaching a mounted loop device is deferred: the kernel detaches it once it is unmounted.
     if (isFile) await runCommand('losetup', ['--detach', device]);
   }
+}
+
+/** Expands the file system that is mounted on `folder` to the size of its device. */
+export async function expandFileSystem(folder: string): Promise<void> {
+  const mount = await runCommand('findmnt', ['--noheadings', '--output', 'SOURCE,FSTYPE', folder]);
+  const [device = '', fsType = ''] = mount.split(/\s+/);
+  await updateLoopSize(device);
+  if (fsType === 'xfs') await runCommand('xfs_growfs', ['-d', folder]);
+  else if (fsType === 'ext3' || fsType === 'ext4') await runCommand('resize2fs', [device]);
+  else throw new VolumeError(`cannot expand a file system of type ${fsType}`);
 }
 
 /** Options that make mkfs run without prompting (`-F`) and reserve no blocks for root (`-m0`). */

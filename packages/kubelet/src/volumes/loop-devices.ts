@@ -41,6 +41,11 @@ export async function loopOf(file: string): Promise<string | undefined> {
   return listed.split('\n')[0]?.trim() || undefined;
 }
 
+/** Makes a loop device take the current size of its file. Does nothing for any other path. */
+export async function updateLoopSize(path: string): Promise<void> {
+  if (/^\/dev\/loop\d+$/.test(path)) await runCommand('losetup', ['--set-capacity', path]);
+}
+
 export async function detachLoop(file: string): Promise<void> {
   const device = await loopOf(file).catch(ifMissing); // without losetup, there are no loop devices
   if (device !== undefined) await runCommand('losetup', ['--detach', device]);

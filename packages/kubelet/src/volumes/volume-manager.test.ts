@@ -33,6 +33,7 @@ function testNode(t: TestContext) {
   client.seed(Secret, { metadata: { name: 's', namespace: 'ns' }, data: { a: btoa('old'), b: '' } });
   const expirationTimestamp = new Date(clock.now() + 3_600_000).toISOString();
   client.createSubresource = async <R>() => ({ status: { token: 'token', expirationTimestamp } }) as R;
+  const reasons: string[] = [];
   const newKubelet = (skipsFiles = false) => {
     const objects = new ObjectStore(client, clock);
     return new VolumeManager({
@@ -40,6 +41,7 @@ function testNode(t: TestContext) {
       client,
       clock,
       skipsFiles,
+      event: (_pod, _type, reason) => void reasons.push(reason),
       node: () => ({ metadata: { ...META, name: 'n' }, spec: {} }),
       guard: hostPathGuard([]),
       labVolumes: new LabVolumes({ nodeDir: join(rootDir, 'volumes') }),
@@ -65,7 +67,7 @@ function testNode(t: TestContext) {
     fs.mkdirSync(join(rootDir, path), { recursive: true });
     return join(rootDir, path);
   };
-  return { client, clock, volumes: newKubelet(), newKubelet, claim, folder };
+  return { client, clock, volumes: newKubelet(), newKubelet, claim, folder, reasons };
 }
 
 function podWith(...sources: Source[]): Pod {
@@ -242,6 +244,20 @@ test("a PersistentVolume's group annotation gives the pod a supplemental group",
   const pod = podWith(claim('pv', spec, { 'pv.beta.kubernetes.io/gid': '1234' }));
   await start(volumes, pod);
   assert.deepEqual(volumes.groups(pod), ['1234']);
+});
+
+test('the claim of a mounted local volume grows with it, but that of a hostPath volume does not', async (t) => {
+  const { volumes, claim, client, folder, reasons } = testNode(t);
+  const path = folder('disk');
+  const pod = podWith(claim('local', { local: { path } }), claim('host', { hostPath: { path } }));
+  await start(volumes, pod);
+  for (const name of ['local', 'host'])
+    client.mutate(PersistentVolume, name, ({ spec }) => void (spec.capacity = { storage: '2Gi' }));
+  await volumes.refresh(pod);
+  await volumes.refresh(pod);
+  const size = (name: string) => client.find(PersistentVolumeClaim, `ns/${name}`)?.status?.capacity?.storage;
+  assert.deepEqual([size('local'), size('host')], ['2Gi', undefined]);
+  assert.deepEqual(reasons, ['FileSystemResizeSuccessful']);
 });
 
 test('volumes that cannot be used are reported as in Kubernetes', async (t) => {

@@ -57,6 +57,7 @@ describe('a pod’s volumes', () => {
       guard: hostPathGuard([rootDir]),
       sources,
       clock,
+      event: () => undefined,
       forgetObjects: () => objects.clear(),
       openImage,
     });

@@ -15,7 +15,7 @@ import { FakeKubeClient } from '@kubelab/client/testing';
 import { realClock, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import type { PodObject } from '../../core/types.ts';
-import { growVolume } from './grow-volume.ts';
+import { growVolume } from '../../volumes/grow-volume.ts';
 import { ensureCsiNode, writeCsiNode } from './csi-node.ts';
 import { ephemeralRequest, requestOf } from './csi-request.ts';
 import { CsiVolumes, usageOf } from './csi-volumes.ts';
@@ -212,11 +212,11 @@ suite('CSI', () => {
     await volumes.setUp(pod('g'), asked);
     const deps = {
       client,
-      csi: volumes,
       event: (_: unknown, type: string, reason: string) => void events.push(`${type} ${reason}`),
     };
     const bound = { claim: await client.get(PersistentVolumeClaim, claim.metadata), volume: larger };
-    await growVolume(deps, pod('g'), bound, asked);
+    const expand = async (bytes: number) => (await volumes.expand(pod('g'), asked, bytes)) !== undefined;
+    await growVolume(deps, pod('g'), bound, expand);
     assert.deepEqual(driver.calls.at(-1)?.rpc, 'NodeExpandVolume');
     const { status } = await client.get(PersistentVolumeClaim, claim.metadata);
     assert.deepEqual([status?.capacity, status?.conditions], [{ storage: '2Gi' }, []]);

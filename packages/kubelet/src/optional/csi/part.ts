@@ -1,20 +1,19 @@
 /**
  * The kubelet's support for CSI volumes. `driver.ts` talks to a CSI driver, `csi-volumes.ts` stages and publishes pod volumes,
- * `grow-volume.ts` expands them, and `csi-node.ts` lists this node's drivers in its CSINode.
+ * and `csi-node.ts` lists this node's drivers in its CSINode.
  *
  * The rest of the CSI support is in the `optional/csi/` folders of `apiserver`, `scheduler` and `controller-manager`. The API kinds are in
  * `api/src/kinds/storage/`.
  */
-import { bytesOf, storageCapacity } from '@kubelab/api';
 import type { NodeObject, PodObject, VolumeSpec } from '../../core/types.ts';
 import { PluginSet } from '../../plugins/plugin-set.ts';
 import type { BoundClaim } from '../../volumes/claims.ts';
+import { growVolume } from '../../volumes/grow-volume.ts';
 import type { OptionalPart, PartContext } from '../part.ts';
 import { ensureCsiNode, writeCsiNode } from './csi-node.ts';
 import { ephemeralRequest, requestOf } from './csi-request.ts';
 import { CsiVolumes, usageOf } from './csi-volumes.ts';
 import { connectDriver, type CsiDriver } from './driver.ts';
-import { growVolume } from './grow-volume.ts';
 
 export function createPart(context: PartContext): OptionalPart {
   const { client, event, log, nodeName, reporter } = context;
@@ -54,10 +53,9 @@ export function createPart(context: PartContext): OptionalPart {
     const request = bound === undefined ? ephemeralRequest(pod, volume) : requestOf(bound.volume, isReadOnly);
     if (request === undefined) return undefined;
     if (bound === undefined) return csi.setUp(pod, request);
-    const { status } = bound.claim;
     const path = await csi.setUp(pod, { ...request, podVolume: volume.name, wasMounted });
-    if (!request.isReadOnly && storageCapacity(bound.volume) > bytesOf(status?.capacity?.['storage'] ?? 0))
-      await growVolume({ client, csi, event }, pod, bound, request);
+    const expand = async (bytes: number) => (await csi.expand(pod, request, bytes)) !== undefined;
+    if (!request.isReadOnly) await growVolume({ client, event }, pod, bound, expand);
     return path;
   }
 

@@ -1,15 +1,9 @@
-import { PersistentVolumeClaim, storageCapacity } from '@kubelab/api';
+import { bytesOf, PersistentVolumeClaim, storageCapacity } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { isRpcError } from '@kubelab/rpc';
-import type { KubeletContext } from '../../context.ts';
-import type { PodObject } from '../../core/types.ts';
-import type { BoundClaim } from '../../volumes/claims.ts';
-import type { CsiRequest } from './csi-request.ts';
-import type { CsiVolumes } from './csi-volumes.ts';
-
-export interface GrowDeps extends Pick<KubeletContext, 'client' | 'event'> {
-  readonly csi: Pick<CsiVolumes, 'expand'>;
-}
+import type { KubeletContext } from '../context.ts';
+import type { PodObject } from '../core/types.ts';
+import type { BoundClaim } from './claims.ts';
 
 /** Conditions of a claim that are removed when its volume has the new size. */
 const RESIZE_CONDITIONS = new Set([
@@ -20,15 +14,17 @@ const RESIZE_CONDITIONS = new Set([
 ]);
 
 /**
- * Does the node's part of a volume expansion. After the external resizer has expanded the disk, this asks the driver to expand the file
- * system, and then writes the new size to the claim's status. If this fails, the volume stays usable.
+ * Does the node's part of a volume expansion. After a resizer or an administrator has enlarged the
+ * PersistentVolume, this expands the file system, and then writes the new size to the claim's status.
+ * `expand` returns false if the node takes no part in the expansion. If it fails, the volume stays usable.
  */
 export async function growVolume(
-  { client, csi, event }: GrowDeps,
+  { client, event }: Pick<KubeletContext, 'client' | 'event'>,
   pod: PodObject,
   { claim, volume }: BoundClaim,
-  request: CsiRequest,
+  expand: (bytes: number) => Promise<boolean>,
 ): Promise<void> {
+  if (storageCapacity(volume) <= bytesOf(claim.status?.capacity?.['storage'] ?? 0)) return;
   const { name, namespace, uid } = claim.metadata;
   const write = (status: object) =>
     client.patch(
@@ -39,7 +35,7 @@ export async function growVolume(
     );
   const states = claim.status?.allocatedResourceStatuses;
   try {
-    if ((await csi.expand(pod, request, storageCapacity(volume))) === undefined) return;
+    if (!(await expand(storageCapacity(volume)))) return;
   } catch (error) {
     const problem = `NodeExpandVolume failed for volume "${volume.metadata.name}" : ${errorMessage(error)}`;
     event(pod, 'Warning', 'VolumeResizeFailed', problem);
