@@ -79,11 +79,14 @@ export class ClaimManager {
   /** Returns the health of the container's devices. Only covers claims that were prepared or loaded since this kubelet started. */
   healthOf(pod: PodObject, container: ContainerSpec): readonly ResourceStatus[] {
     return claimUsesOf(pod, container).flatMap((use) => {
-      const resources = this.#devicesFor(pod, use).map(({ driver, device }) => {
+      const all = this.#devicesFor(pod, use).map(({ driver, device }) => {
         const { cdiDeviceIds, poolName = '', deviceName = '' } = device;
         const health = this.#options.driver(driver)?.health(poolName, deviceName) ?? { health: 'Unknown' };
         return { resourceID: cdiDeviceIds[0] ?? `${driver}/${poolName}/${deviceName}`, ...health };
       });
+      // Devices can share an ID, but the API server rejects a status that lists an ID twice.
+      const byId = Map.groupBy(all, ({ resourceID }) => resourceID);
+      const resources = [...byId.values()].flatMap((devices) => devices.slice(0, 1));
       return resources.length === 0 ? [] : [{ name: use.label, resources }];
     });
   }

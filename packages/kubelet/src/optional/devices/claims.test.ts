@@ -79,6 +79,7 @@ suite('claims for devices', () => {
         NodePrepareResources: answer('prepare', [
           { requestNames: ['one'], cdiDeviceIds: ['example.org/gpu=one'], poolName: 'p', deviceName: 'one' },
           { requestNames: ['two'], cdiDeviceIds: ['example.org/gpu=two'], poolName: 'p', deviceName: 'two' },
+          { requestNames: ['two'], cdiDeviceIds: ['example.org/gpu=two'], poolName: 'p', deviceName: 'twin' },
         ]),
         NodeUnprepareResources: answer('unprepare', []),
       },
@@ -120,7 +121,7 @@ suite('claims for devices', () => {
     assert.deepEqual(await given(), [{ name: 'example.org/gpu=one' }, { name: 'example.org/gpu=two' }]);
   });
 
-  test("the pod's status shows the device health that the driver has reported", async () => {
+  test("the pod's status shows the device health that the driver has reported, once for each ID", async () => {
     const manager = newManager();
     await manager.prepare(podOf('a'));
     await eventually('the driver has told', () => health.calls > 0);
