@@ -98,16 +98,8 @@ suite('malformed and hostile HTTP requests', () => {
 
   test('a large body sent in 16-byte chunks is processed without excessive delay', async () => {
     const body = `{"key":"${'QUFB'.repeat(50_000)}"}`;
-    const startMs = performance.now();
-    const response = await fetch(`${store.endpoints[0]}/v3/lease/keepalive`, {
-      method: 'POST',
-      // oxlint-disable-next-line require-await -- must be an async generator, but has nothing to await
-      body: (async function* () {
-        for (let at = 0; at < body.length; at += 16) yield Buffer.from(body.slice(at, at + 16));
-      })(),
-      duplex: 'half',
-    });
-    await response.text();
-    assert.ok(performance.now() - startMs < PATIENCE_MS);
+    const chunks = body.replace(/.{1,16}/g, (chunk) => `${chunk.length.toString(16)}\r\n${chunk}\r\n`);
+    const head = 'POST /v3/lease/keepalive HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n';
+    assert.equal(await send(`${head}${chunks}0\r\n\r\n`), '200');
   });
 });

@@ -29,6 +29,15 @@ suite('Go-compatible JSON parsing', () => {
     }
   });
 
+  test('does not scan an incomplete value again for each chunk', () => {
+    const splitter = new ValueSplitter();
+    const start = process.cpuUsage();
+    splitter.push('["');
+    for (let count = 0; count < 12_500; count++) splitter.push('a'.repeat(16));
+    assert.equal(splitter.push('"]')[0]?.length, 200_004);
+    assert.ok(process.cpuUsage(start).user < 1_000_000, 'it took more than a second of CPU time');
+  });
+
   // Error texts of Go's decoder, as the gateway of etcd 3.4 returns them.
   const broken: readonly (readonly [string, string])[] = [
     ['xx', "invalid character 'x' looking for beginning of value"],
