@@ -520,8 +520,6 @@ kubelet/optional/csi:
   CSIPersistentVolumeSource: driver fsType nodeExpandSecretRef nodePublishSecretRef nodeStageSecretRef readOnly volumeAttributes
     volumeHandle
   CSIVolumeSource: driver fsType nodePublishSecretRef readOnly volumeAttributes
-  PersistentVolumeClaimCondition: type
-  PersistentVolumeClaimStatus: allocatedResourceStatuses conditions
   SecretReference: name namespace
   StorageV1TokenRequest: audience expirationSeconds
   VolumeAttachmentStatus: attachError attached attachmentMetadata
@@ -543,6 +541,8 @@ kubelet/volumes:
   KeyToPath: key mode path
   LocalVolumeSource: fsType path
   NFSVolumeSource: path readOnly server
+  PersistentVolumeClaimCondition: type
+  PersistentVolumeClaimStatus: allocatedResourceStatuses conditions
   PersistentVolumeClaimVolumeSource: claimName readOnly
   PersistentVolumeSpec: csi hostPath local mountOptions nfs volumeMode
   ProjectedVolumeSource: defaultMode sources
