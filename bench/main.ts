@@ -28,6 +28,8 @@ async function main(argv: readonly string[]): Promise<number> {
   const cleanups: Cleanup[] = [];
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.once(signal, () => void cleanUp(cleanups).finally(() => process.exit(1)));
+  // Each lab adds exit listeners that clean up its logs.
+  process.setMaxListeners(0);
 
   process.stdout.write(`${HEADER}\n`);
   const report = [];
