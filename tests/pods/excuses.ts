@@ -5,6 +5,7 @@ const ON_ANY_RUNTIME: Excuses = [
   ["1.36 reports the pod's total resources", /^status [^:]+: \.(allocatedResources|resources)\..* ≠ absent$/],
   ["1.36 gives the link to a token to the pod's user", /stat \S+\/token: (l\w+) \d+(:\d+) ≠ \1 0\2$/],
   ['1.36 records the start of a resize', /^event pod Normal ResizeStarted: recorded/],
+  ['any user can bind a low port, as with containerd 2', /ip_unprivileged_port_start: 0 ≠ 1024$/],
   [
     'kubelab keeps the lastState of a container that has finished',
     /^status ([^:]+: \.initContainerStatuses\.(init|setup)|when (finished|deleted): \S+)\.lastState\..* ≠ absent$/,
@@ -17,7 +18,6 @@ const ON_ANY_RUNTIME: Excuses = [
 ];
 
 const ON_DOCKER: Excuses = [
-  ['Docker lets any user bind a low port, as containerd 2 does', /ip_unprivileged_port_start: 0 ≠ 1024$/],
   ["Docker omits the image's groups if runAsGroup is set", /process Groups: (.*300[01])(.*) ≠ \1 5000\2$/],
   [
     'Docker makes /etc/hosts read-only along with the root file system',
