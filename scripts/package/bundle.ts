@@ -16,7 +16,7 @@ const OWN = /^(@kubelab\/|raft-consensus$)/;
  * dependencies of other packages.
  */
 const NEVER_BUNDLED = /^(node:|dockerode$|bufferutil$|utf-8-validate$)/;
-/** Matches a reference to a worker thread's script. Each such script must be bundled as a separate file. */
+/** Matches a reference to the script of a worker thread or a helper process. Each such script must be bundled as a separate file. */
 const WORKER = /new URL\('\.\/([\w-]+)\.ts', import\.meta\.url\)/g;
 
 export interface BundleOptions {

@@ -41,6 +41,7 @@ const PODS = [
         { name: 'web', image: TEST_IMAGE },
         // Only listens on the pod's loopback interface.
         container('local', 'httpd -f -p 127.0.0.1:9090 -h /www'),
+        container('address', 'httpd -f -p $(hostname -i):9091 -h /www'),
       ],
     },
   },
@@ -178,6 +179,27 @@ suite('streams to real containers', { skip: unavailable(), timeout: 600_000 }, (
     const page = await fetch(`http://127.0.0.1:${port}/`, { headers: { connection: 'close' } });
     assert.equal(await page.text(), 'kubelab\n');
     server.close();
+  });
+
+  test("port-forward does not reach a server that listens only on the pod's address", async (t) => {
+    assert.equal(
+      await lab.kubectlOk(['get', '--raw', '/api/v1/namespaces/default/pods/web:9091/proxy/']),
+      'kubelab\n',
+    );
+    const forward = spawn(lab.kubectlPath, [
+      '--kubeconfig',
+      lab.kubeconfig,
+      'port-forward',
+      'pod/web',
+      ':9091',
+    ]);
+    t.after(() => forward.kill());
+    let said = '';
+    for (const stream of [forward.stdout, forward.stderr])
+      stream.on('data', (chunk: Buffer) => (said += chunk.toString()));
+    const port = await eventually('the forwarded port', () => /127\.0\.0\.1:(\d+) ->/.exec(said)?.[1]);
+    await assert.rejects(fetch(`http://127.0.0.1:${port}/`));
+    await eventually('the reason', () => /localhost:9091 inside the pod: connection refused/.test(said));
   });
 
   test('the API server proxies to pods, Services and nodes', async () => {

@@ -245,6 +245,8 @@ test("exec is proxied after the kubelet switches protocols, and the client's cre
 test('port-forward is routed to the pod, and attach to the container', async () => {
   assert.equal((await upgrade('/api/v1/namespaces/ns/pods/two/portforward?ports=80')).code, 101);
   assert.equal(seen.at(-1)?.path, '/portForward/ns/two?port=80');
+  await upgrade('/api/v1/namespaces/ns/pods/two/portforward?podIP=10.244.0.2');
+  assert.equal(seen.at(-1)?.path, '/portForward/ns/two?podIP=10.244.0.2');
   assert.equal((await upgrade('/api/v1/namespaces/ns/pods/two/attach?container=b&stdout=true')).code, 101);
   assert.equal(seen.at(-1)?.path, '/attach/ns/two/b?output=1');
 });

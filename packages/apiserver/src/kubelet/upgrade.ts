@@ -98,6 +98,9 @@ function target(call: Call, pod: Pod): { path: string; nodeName: string } {
 /** Converts the query to the kubelet's parameters, which have different names for stdin, stdout and stderr. */
 function kubeletOptions(query: URLSearchParams, isForward: boolean): URLSearchParams {
   const options = new URLSearchParams();
+  // `kubelab open` asks for the pod's address instead of its localhost.
+  const podIp = isForward ? query.get('podIP') : null;
+  if (podIp !== null) options.set('podIP', podIp);
   if (isForward) {
     for (const port of [...query.getAll('ports'), ...query.getAll('port')]) options.append('port', port);
     return options;

@@ -12,6 +12,8 @@ import { forwardedConnection, PORT_FORWARD_PROTOCOL, SpdyConnection } from '@kub
 export interface PodPort {
   readonly namespace: string;
   readonly pod: string;
+  /** The pod's address in the Service's endpoints. */
+  readonly address: string;
   readonly port: number;
 }
 
@@ -43,12 +45,12 @@ export async function forwardUntilInterrupted(
   server.close();
 }
 
-/** Opens a connection to a pod's port through the API server, as `kubectl port-forward` does. */
-export async function dialPod(lab: DriverLab, { namespace, pod, port }: PodPort): Promise<Duplex> {
+/** Connects to a pod through the API server. Unlike `kubectl port-forward`, it uses the pod's address, as a Service does. */
+export async function dialPod(lab: DriverLab, { namespace, pod, address, port }: PodPort): Promise<Duplex> {
   const { url, identity } = await adminAccess(lab);
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/portforward`;
   return new Promise((resolve, reject) => {
-    const asked = request(`${url}${path}`, {
+    const asked = request(`${url}${path}?podIP=${encodeURIComponent(address)}`, {
       method: 'POST',
       ...identity,
       agent: false,

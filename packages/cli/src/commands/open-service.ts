@@ -131,10 +131,10 @@ async function chooseEndpoint(
     const number = ports?.find(({ name }) => (name ?? '') === (port.name ?? ''))?.port;
     return (endpoints ?? [])
       .filter(isEndpointReady)
-      .flatMap(({ targetRef }) =>
+      .flatMap(({ addresses: [address = ''], targetRef }) =>
         number === undefined || targetRef?.kind !== 'Pod'
           ? []
-          : [{ namespace: targetRef.namespace ?? '', pod: targetRef.name ?? '', port: number }],
+          : [{ namespace: targetRef.namespace ?? '', pod: targetRef.name ?? '', address, port: number }],
       );
   });
   const chosen = pods[Math.floor(performance.now()) % Math.max(1, pods.length)];

@@ -41,8 +41,7 @@ export function containerd({ options, client, inventory }: DialectContext, plain
   const tasks = new Tasks(client.channel);
   const ports = new PodPorts(async (id) => {
     const { status, info } = await client.inspect<PodSandboxStatus, { pid?: number }>('sandbox', id);
-    const ip = status.network?.ip ?? '';
-    return { pid: status.state === SANDBOX_READY ? (info.pid ?? 0) : 0, isOnHost: ip === '', ip };
+    return { pid: status.state === SANDBOX_READY ? (info.pid ?? 0) : 0, isOnHost: !status.network?.ip };
   }, clock);
   const events: EventSource = {
     channel: client.channel,

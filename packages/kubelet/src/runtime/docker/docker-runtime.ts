@@ -41,7 +41,7 @@ import {
 } from './images.ts';
 import { PodPorts, type SandboxPlace } from './port-forward.ts';
 import { privilegedReplacement, unknownCapabilities, withPrivileges } from './privileged.ts';
-import { addressesOf, containerRecord, isSandbox, sandboxRecord } from './records.ts';
+import { containerRecord, isSandbox, sandboxRecord } from './records.ts';
 import { attach, exec, logs } from './streams.ts';
 
 export interface DockerRuntimeOptions {
@@ -64,7 +64,7 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
   const { nodeName, clock, families = () => ['IPv4'] as const } = options;
   const engine = await connectEngine(options.endpoint);
   const ours = `${LABEL.node}=${nodeName}`;
-  const ports = new PodPorts((id) => sandboxPlace(engine, id, families()), clock);
+  const ports = new PodPorts((id) => sandboxPlace(engine, id), clock);
   /** Caches the pids of containers, because asking the engine for a pid takes longer than reading the container's counters. */
   const pids = new Map<string, number>();
   const pauseImage = onceWithRetry(() => ensurePauseImage(engine));
@@ -213,17 +213,11 @@ async function readProfile(path: string): Promise<string> {
   }
 }
 
-async function sandboxPlace(
-  engine: Engine,
-  id: string,
-  families: readonly IpFamily[],
-): Promise<SandboxPlace> {
-  const info = await call(engine.getContainer(id).inspect());
-  const { State, HostConfig } = info;
+async function sandboxPlace(engine: Engine, id: string): Promise<SandboxPlace> {
+  const { State, HostConfig } = await call(engine.getContainer(id).inspect());
   return {
     pid: State.Running ? State.Pid : 0,
     isOnHost: HostConfig.NetworkMode === 'host',
-    ip: addressesOf(info, families)[0] ?? '',
   };
 }
 

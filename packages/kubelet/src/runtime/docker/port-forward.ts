@@ -1,11 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
-import { join } from 'node:path';
+import type { Socket } from 'node:net';
+import { fileURLToPath } from 'node:url';
 import { type Clock, errorMessage, type Timer } from '@kubelab/component-base';
 import { RuntimeError } from '../../core/runtime.ts';
+import { connectToLocalhost } from './localhost.ts';
 
-const CONNECT_TIMEOUT_MS = 10_000;
 /** How long an idle `Connector` process keeps running. It does not exit at once, because another connection often follows. */
 const IDLE_MS = 30_000;
 
@@ -14,13 +13,11 @@ export interface SandboxPlace {
   /** The pid of the sandbox's process; 0 if it is not running. */
   readonly pid: number;
   readonly isOnHost: boolean;
-  readonly ip: string;
 }
 
 /**
- * Connects to a pod's ports for port forwarding. It first tries the pod's IP address directly. If that fails, a helper process
- * (`Connector`) in the pod's network namespace connects to `localhost` and passes the socket back. This also reaches servers that only
- * listen on `localhost`.
+ * Connects to a pod's `localhost` for port forwarding. A helper process (`Connector`) in the pod's network
+ * namespace opens the connection and passes the socket back.
  */
 export class PodPorts {
   readonly #place: (sandboxId: string) => Promise<SandboxPlace>;
@@ -34,17 +31,10 @@ export class PodPorts {
 
   /** Connects to a port of the pod. On failure, throws a RuntimeError with the message that kubectl shows. */
   async connect(sandboxId: string, port: number): Promise<Socket> {
-    const { pid, isOnHost, ip } = await this.#place(sandboxId);
+    const { pid, isOnHost } = await this.#place(sandboxId);
     if (pid === 0) throw new RuntimeError('refused', 'the pod is not running');
-    const address = isOnHost ? '127.0.0.1' : ip === '' ? undefined : ip;
-    if (address !== undefined) {
-      try {
-        return await connected(connect({ host: address, port, allowHalfOpen: true }));
-      } catch (error) {
-        if (isOnHost) throw refused(port, error);
-      }
-    }
-    return this.#connector(pid).connect(port);
+    if (!isOnHost) return this.#connector(pid).connect(port);
+    return connectToLocalhost(port).catch((error: unknown) => Promise.reject(refused(port, error)));
   }
 
   close(): void {
@@ -59,12 +49,6 @@ export class PodPorts {
     }
     return connector;
   }
-}
-
-async function connected(socket: Socket): Promise<Socket> {
-  socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy(new Error('connect timed out')));
-  await once(socket, 'connect');
-  return socket.setTimeout(0).setNoDelay(true);
 }
 
 function refused(port: number, error: unknown): RuntimeError {
@@ -92,7 +76,8 @@ class Connector {
 
   constructor(pid: number, clock: Clock, onExit: () => void) {
     this.#clock = clock;
-    const program = join(import.meta.dirname, 'connector.ts');
+    // The bundler recognizes this form, and ships the program as JavaScript.
+    const program = fileURLToPath(new URL('./connector.ts', import.meta.url));
     const words = [`--net=/proc/${pid}/ns/net`, process.execPath, ...process.execArgv, program];
     this.#child = spawn('nsenter', words, { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
     const end = (error: Error) => {
@@ -129,6 +114,7 @@ class Connector {
     if (this.#waiting.size === 0) this.#idle = this.#clock.setTimer(IDLE_MS, () => this.stop());
     if (waiting === undefined) socket?.destroy();
     else if (socket === undefined) waiting.reject(refused(waiting.port, error ?? 'no connection'));
-    else waiting.resolve(socket);
+    // A socket loses its options on the way between processes.
+    else waiting.resolve(Object.assign(socket, { allowHalfOpen: true }));
   }
 }

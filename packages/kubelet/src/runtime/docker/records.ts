@@ -20,7 +20,7 @@ export function isSandbox(labels: Labels): boolean {
 }
 
 /** Returns the sandbox's address for each of `families`, in the same order. */
-export function addressesOf(
+function addressesOf(
   { NetworkSettings }: Pick<ContainerInspectInfo, 'NetworkSettings'>,
   families: readonly IpFamily[],
 ): string[] {
