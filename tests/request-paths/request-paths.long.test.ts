@@ -207,6 +207,42 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
     await remove('half');
   });
 
+  test("other nodes see a pod's node, and a host port does not capture a load balancer", async () => {
+    const backend = (node: number) =>
+      server(`api-${node}`, ['80'], { nodeName: `node-${node}` }, [], { app: 'api' });
+    const holder = (node: number) =>
+      server(`holder-${node}`, ['80'], { nodeName: `node-${node}` }, [
+        { containerPort: 80, hostPort: 8181 },
+        { containerPort: 80, hostPort: 8182 },
+      ]);
+    await create('seen', [
+      ...[1, 2].flatMap((node) => [backend(node), holder(node)]),
+      service('api', {
+        type: 'LoadBalancer',
+        externalTrafficPolicy: 'Local',
+        selector: { app: 'api' },
+        ports: [{ port: 8181, targetPort: 80, nodePort: 30_181 }],
+      }),
+    ]);
+    const balancer = await eventually('an address', () => balancerIp(asker, 'seen', 'api'), WAIT_MS, 500);
+    const who = (address: string) => `http://${address}/cgi-bin/who`;
+    const fromPod = async (address: string) => {
+      await works({ ...shared, to: `http://${address}` });
+      const script = `for n in $(seq 12); do wget -qO- ${who(address)}; done | sort -u`;
+      return (await lab.kubectlOk(['exec', 'front', '--', 'sh', '-c', script])).replaceAll(
+        /\[::ffff:|]/g,
+        '',
+      );
+    };
+    assert.equal(await fromPod(`${nodes[1]}:30181`), `api-2 ${nodes[0]}\n`);
+    assert.equal(await fromPod(`${nodes[1]}:8181`), `holder-2 ${nodes[0]}\n`);
+    assert.match(await fromPod(`${nodes[0]}:8181`), /^holder-1 10\.244\./);
+    assert.doesNotMatch(await fromPod(`${balancer}:8181`), /holder/);
+    assert.match(await (await fetch(who(`${balancer}:8181`))).text(), /^api-/);
+    await assert.rejects(fetch(who(`${balancer}:8182`), { signal: AbortSignal.timeout(3000) }));
+    await remove('seen');
+  });
+
   test('if a read fails, the outcome is unknown and the answer says why', async () => {
     await works(shared);
     const paths: string[] = [];

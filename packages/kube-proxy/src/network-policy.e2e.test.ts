@@ -67,7 +67,7 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
       ),
       nodeName: 'n1',
       dnsAddresses: [NODE_IP],
-      nodeAddresses: [NODE_IP],
+      nodeAddresses: [NODE_IP, PLACES.far],
     });
     within('node', ['nft', '-f', '-'], fullScript(POLICY_TABLE, rules));
   };
@@ -138,6 +138,17 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
     };
     apply({ podSelector: {}, policyTypes: ['Ingress', 'Egress'], ingress: [{ from: [controller] }] });
     assert.deepEqual([fromNode(NODE_IP), reaches('api', 'web')], ['yes', 'no']);
+
+    // The controller of another node is admitted, but not what that node sends to a host port.
+    const rule = `tcp dport 8080 dnat to ${PLACES.web}:80`;
+    within('node', [
+      'nft',
+      `table ip host { chain in { type nat hook prerouting priority -90; ${rule}; }; }`,
+    ]);
+    const toHostPort = () => within('far', [process.execPath, '-e', CLIENT, NODE_IP, '8080']);
+    assert.deepEqual([reaches('far', 'web'), toHostPort()], ['yes', 'no']);
+    apply({ podSelector: {}, ingress: [{ from: [controller, { ipBlock: { cidr: `${PLACES.far}/32` } }] }] });
+    assert.equal(toHostPort(), 'yes');
   });
 
   test("POLICY-4 without a bridge, the node reaches an isolated pod from the node's address", () => {

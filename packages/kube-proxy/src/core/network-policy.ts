@@ -173,7 +173,12 @@ class PolicyCompiler {
       const addresses = this.#model.addressesOf(namespace, peer);
       this.#sets.set(name, setOfKeys(this.#type, addresses));
     }
-    return [`${this.#ip} ${field} @${name} `];
+    const match = `${this.#ip} ${field} @${name} `;
+    const hasNodes = this.#model.nodeAddresses.some((node) => this.#sets.get(name)?.elements.has(node));
+    if (field === 'daddr' || !hasNodes) return [match];
+    // The ingress controller connects to the pod's own address. What comes from a node to a host port or a node
+    // port here is another client, such as a masqueraded pod.
+    return [`${match}${this.#ip} saddr != @nodes `, `${match}ct status & dnat == 0 `];
   }
 
   #portMatch({ protocol = 'TCP', port, endPort }: DeepReadonly<PolicyPort>): string {

@@ -3,6 +3,8 @@ import type { PortMapping } from './runtime.ts';
 import type { NodeObject, PodObject } from './types.ts';
 import { hostPort, type IpFamily, ipFamilyOf, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
 
+const FAMILIES = ['IPv4', 'IPv6'] as const;
+
 export interface Route {
   /** The pod CIDR of a node. */
   readonly cidr: string;
@@ -74,11 +76,31 @@ export function portMappingsOf(pod: PodObject): PortMapping[] {
   );
 }
 
+/**
+ * Returns the node's own addresses, from those of its interfaces by label. kube-proxy also binds the addresses
+ * of Services, which host ports must not capture. For IPv6, which has no labels, it uses the prefix /128.
+ */
+export function ownAddresses(
+  interfaces: Readonly<Record<string, readonly { readonly cidr: string | null }[] | undefined>>,
+  self: NodeObject | undefined,
+): string[] {
+  const bound = Object.entries(interfaces)
+    .flatMap(([label, addresses = []]) => (/^kube-ipvs0$|:(lb|kube)$/.test(label) ? [] : addresses))
+    .flatMap(({ cidr }) =>
+      cidr === null || /^fe80:|^127\.|\/128$/.test(cidr) ? [] : cidr.replace(/\/.*/, ''),
+    );
+  const reported = FAMILIES.flatMap((family) => (self && internalIp(self, family)) ?? []);
+  return [...new Set([...bound, ...reported])].toSorted();
+}
+
 export interface RulesInput {
   /** `podCidr` and `clusterCidr` are comma-separated lists with one CIDR per IP family. */
   readonly podCidr: string;
   readonly clusterCidr: string;
-  readonly nodeIps: readonly string[];
+  /** The addresses on which a host port without a `hostIP` is open. */
+  readonly ownIps: readonly string[];
+  /** The addresses of the cluster DNS Service. */
+  readonly dnsIps: readonly string[];
   readonly hostPorts: readonly HostPort[];
   /**
    * True if traffic between pods on the same node passes through these rules (`bridge-nf-call-iptables`).
@@ -93,48 +115,47 @@ export const NFT_TABLE = 'kubelab-kubelet';
 
 /** The rule keywords and values that differ between IPv4 and IPv6. */
 const WORDS = {
-  IPv4: { ip: 'ip', multicast: '224.0.0.0/4' },
-  IPv6: { ip: 'ip6', multicast: 'ff00::/8' },
+  IPv4: { ip: 'ip', multicast: '224.0.0.0/4', loopback: '127.0.0.0/8' },
+  IPv6: { ip: 'ip6', multicast: 'ff00::/8', loopback: '::1' },
 } as const;
 
 /**
  * Returns a script that replaces the kubelet's nftables table in one transaction. The rules forward host ports to pods. They also
- * masquerade traffic, unless its destination is a pod or a node.
+ * masquerade all traffic that leaves the pod network, as kind does. Queries to cluster DNS are exempt, so that
+ * a server that runs on a node sees its clients as a CoreDNS pod would.
  */
 export function nftRules(input: RulesInput): string {
-  return (['IPv4', 'IPv6'] as const)
-    .flatMap((family) => {
-      const podCidr = ofFamily(input.podCidr, family);
-      return podCidr === undefined ? [] : familyRules(family, podCidr, input);
-    })
-    .join('\n');
-}
-
-/** Returns rules for `nft --check` with a host port in each family, which needs the kernel's optional `fib`. */
-export function nftProbe(input: RulesInput): string {
-  const port = { hostIp: '', protocol: 'tcp', hostPort: 80, containerPort: 80 } as const;
-  return nftRules({ ...input, hostPorts: ['192.0.2.1', '2001:db8::1'].map((podIp) => ({ ...port, podIp })) });
+  return FAMILIES.flatMap((family) => {
+    const podCidr = ofFamily(input.podCidr, family);
+    return podCidr === undefined ? [] : familyRules(family, podCidr, input);
+  }).join('\n');
 }
 
 /** Returns the part of the input that belongs to one IP family. `inside` lists the destinations whose traffic is not masqueraded. */
 function partOf(family: IpFamily, input: RulesInput) {
   const isOfFamily = (address: string) => address !== '' && ipFamilyOf(address) === family;
-  const nodeIps = input.nodeIps.filter(isOfFamily).toSorted();
-  const inside = [ofFamily(input.clusterCidr, family) ?? '', ...nodeIps, WORDS[family].multicast].filter(
+  const inside = [ofFamily(input.clusterCidr, family) ?? '', WORDS[family].multicast].filter(
     (part) => part !== '',
   );
+  const own = [WORDS[family].loopback, ...input.ownIps.filter(isOfFamily)];
   const hostPorts = input.hostPorts.filter(
     ({ podIp, hostIp }) => isOfFamily(podIp) && (hostIp === '' || isOfFamily(hostIp)),
   );
-  return { inside, hostPorts, targets: [...new Set(hostPorts.map(({ podIp }) => podIp))] };
+  const targets = [...new Set(hostPorts.map(({ podIp }) => podIp))];
+  return {
+    inside,
+    dnsIps: input.dnsIps.filter(isOfFamily),
+    hostPorts: hostPorts.map((port) => ({ ...port, addresses: port.hostIp === '' ? own : [port.hostIp] })),
+    targets,
+  };
 }
 
 function familyRules(family: IpFamily, podCidr: string, input: RulesInput): string[] {
   const { ip } = WORDS[family];
-  const { inside, hostPorts, targets } = partOf(family, input);
+  const { inside, dnsIps, hostPorts, targets } = partOf(family, input);
   const dnat = hostPorts.map(
     (port) =>
-      `    ${port.hostIp === '' ? 'fib daddr type local' : `${ip} daddr ${port.hostIp}`} ${port.protocol} dport ${port.hostPort} ` +
+      `    ${ip} daddr { ${port.addresses.join(', ')} } ${port.protocol} dport ${port.hostPort} ` +
       `dnat to ${hostPort(port.podIp, port.containerPort)}`,
   );
   const hairpin = targets.map(
@@ -161,17 +182,19 @@ function familyRules(family: IpFamily, podCidr: string, input: RulesInput): stri
     '    type nat hook postrouting priority 100; policy accept;',
     ...hairpin,
     ...bypass,
+    ...dnsIps.map((dns) => `    ct original ${ip} daddr ${dns} ${ip} daddr != ${dns} return`),
     `    ${ip} saddr ${podCidr} ${ip} daddr != { ${inside.join(', ')} } masquerade`,
     '  }',
     ...(dnat.length === 0
       ? []
       : [
+          // These chains run after kube-proxy's, so a Service on the same address and port wins.
           '  chain prerouting {',
-          '    type nat hook prerouting priority -100; policy accept;',
+          '    type nat hook prerouting priority -90; policy accept;',
           ...dnat,
           '  }',
           '  chain output {',
-          '    type nat hook output priority -100; policy accept;',
+          '    type nat hook output priority -90; policy accept;',
           ...dnat,
           '  }',
         ]),
@@ -190,10 +213,10 @@ export const IPTABLES_HOOKS = [
 /** Returns the same rules as `nftRules` for one IP family, as a script for `iptables-restore --noflush`. */
 export function iptablesRules(podCidr: string, input: RulesInput): string {
   const family = ipFamilyOf(podCidr);
-  const { inside, hostPorts, targets } = partOf(family, input);
+  const { inside, dnsIps, hostPorts, targets } = partOf(family, input);
   const dnat = hostPorts.map(
     (port) =>
-      `${port.hostIp === '' ? '-m addrtype --dst-type LOCAL' : `-d ${port.hostIp}`} -p ${port.protocol} --dport ${port.hostPort} ` +
+      `-d ${port.addresses.join(',')} -p ${port.protocol} --dport ${port.hostPort} ` +
       `-j DNAT --to-destination ${hostPort(port.podIp, port.containerPort)}`,
   );
   const sources = [
@@ -206,6 +229,7 @@ export function iptablesRules(podCidr: string, input: RulesInput): string {
         (source) => `-s ${source} -d ${podIp} -m conntrack --ctstate DNAT -j MASQUERADE`,
       ),
     ),
+    ...dnsIps.map((dns) => `! -d ${dns} -m conntrack --ctorigdst ${dns} -j RETURN`),
     ...inside.map((destination) => `-d ${destination} -j RETURN`),
     `-s ${podCidr} -j MASQUERADE`,
   ];

@@ -21,7 +21,7 @@ test('NET-1 the kubelet changes only its own routes and nftables table, and does
   let nodes = [node('node-1', '192.0.2.1', '10.244.1.0/24'), node('node-2', '192.0.2.2', '10.244.2.0/24')];
   const network = new NodeNetwork({
     nodeName: 'node-1',
-    flags: { 'cluster-cidr': '10.244.0.0/16' },
+    flags: { 'cluster-cidr': '10.244.0.0/16', 'cluster-dns': ['10.96.0.10'] },
     clock,
     log: silentLogger,
     routeTable: () => Promise.resolve(JSON.stringify(kernel)),
@@ -30,7 +30,6 @@ test('NET-1 the kubelet changes only its own routes and nftables table, and does
     workers: { addresses: () => [] },
     async run(program, args, input = '') {
       const text = [program, ...args].join(' ');
-      if (args.includes('--check')) return '';
       if (args.includes('show')) {
         reads++;
         return JSON.stringify(kernel);
@@ -65,10 +64,7 @@ test('NET-1 the kubelet changes only its own routes and nftables table, and does
 
   nodes = [node('node-1', '192.0.2.1', '10.244.1.0/24')];
   network.kick();
-  assert.deepEqual(await settleAndTake(), [
-    'ip route del 10.244.2.0/24 proto 201',
-    'nft -f - table ip kubelab-kubelet',
-  ]);
+  assert.deepEqual(await settleAndTake(), ['ip route del 10.244.2.0/24 proto 201']);
   stop.abort(new Error('over'));
   await running;
 });
@@ -85,7 +81,7 @@ test('the conntrack entries of a UDP host port are deleted when the port is forw
   let nodes: NodeObject[] = [];
   const network = new NodeNetwork({
     nodeName: 'node-1',
-    flags: { 'cluster-cidr': '' },
+    flags: { 'cluster-cidr': '', 'cluster-dns': ['10.96.0.10'] },
     clock,
     log: silentLogger,
     routeTable: async () => '',
@@ -93,7 +89,7 @@ test('the conntrack entries of a UDP host port are deleted when the port is forw
     nodes: { list: () => nodes },
     workers: { addresses: () => [{ pod, podIps }] },
     async run(program, args) {
-      if (!args.includes('--check')) commands.push([program, ...args].join(' '));
+      commands.push([program, ...args].join(' '));
       return '';
     },
   });
@@ -119,7 +115,7 @@ test('NET-1 without nftables, the kubelet writes its rules to dedicated iptables
   const hooks: string[] = [];
   const network = new NodeNetwork({
     nodeName: 'node-1',
-    flags: { 'cluster-cidr': '10.244.0.0/16' },
+    flags: { 'cluster-cidr': '10.244.0.0/16', 'cluster-dns': ['10.96.0.10'] },
     clock: new FakeClock(),
     log: silentLogger,
     routeTable: () => Promise.resolve(''),
@@ -141,33 +137,33 @@ test('NET-1 without nftables, the kubelet writes its rules to dedicated iptables
   assert.equal(hooks.at(-1), 'POSTROUTING -j KUBELAB-MASQUERADE');
   assert.match(
     scripts.join(''),
-    /-d 10.244.0.0\/16 -j RETURN\n.*-d 192.0.2.1 -j RETURN\n.*\n.*-s 10.244.1.0\/24 -j MASQUERADE\nCOMMIT/,
+    /--ctorigdst 10.96.0.10 -j RETURN\n.*-d 10.244.0.0\/16 -j RETURN\n.*-d 224.*\n.*-s 10.244.1.0\/24 -j MASQUERADE\nCOMMIT/,
   );
 });
 
-for (const [missing, tool] of [
-  [/fib/, 'iptables-restore'],
-  [/table ip6[^]*fib/, 'iptables-restore'],
-  [/fib|iptables/, 'nft'],
-] as const)
-  test(`on a node that rejects ${missing}, the first rules are written with ${tool}`, async (t) => {
-    const written: string[] = [];
-    const network = new NodeNetwork({
-      nodeName: 'node-1',
-      flags: { 'cluster-cidr': '' },
-      clock: new FakeClock(),
-      log: silentLogger,
-      routeTable: async () => '',
-      podCidr: { cidr: '10.244.1.0/24,fd00:1::/64' },
-      nodes: { list: () => [] },
-      workers: { addresses: () => [] },
-      async run(program, args, input = '') {
-        if (missing.test(program + input)) throw new Error('not supported');
-        if (!args.includes('--check')) written.push(program);
-        return '';
-      },
-    });
-    void network.run(t.signal);
-    await eventually('the rules', () => written.length > 0);
-    assert.equal(written[0], tool);
+test('the rules do not need the optional nftables expression fib', async (t) => {
+  const written: string[] = [];
+  const ports = [{ containerPort: 80, hostPort: 80 }];
+  const pod: PodObject = {
+    metadata: { name: 'web', uid: 'web', resourceVersion: '1', creationTimestamp: '' },
+    spec: { containers: [{ name: 'web', ports }] },
+  };
+  const network = new NodeNetwork({
+    nodeName: 'node-1',
+    flags: { 'cluster-cidr': '', 'cluster-dns': [] },
+    clock: new FakeClock(),
+    log: silentLogger,
+    routeTable: async () => '',
+    podCidr: { cidr: '10.244.1.0/24,fd00:1::/64' },
+    nodes: { list: () => [] },
+    workers: { addresses: () => [{ pod, podIps: ['10.244.1.2', 'fd00:1::2'] }] },
+    async run(program, _args, input = '') {
+      if (input.includes('fib')) throw new Error('not supported');
+      written.push(program);
+      return '';
+    },
   });
+  void network.run(t.signal);
+  await eventually('the rules', () => written.length > 0);
+  assert.deepEqual(written, ['nft']);
+});

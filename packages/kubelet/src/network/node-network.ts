@@ -1,5 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { logFailure } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
@@ -9,11 +11,10 @@ import type { KubeletContext } from '../context.ts';
 import {
   type HostPort,
   hostPortsOf,
-  internalIp,
   IPTABLES_HOOKS,
   iptablesRules,
-  nftProbe,
   nftRules,
+  ownAddresses,
   planRoutes,
   type Route,
   type RulesInput,
@@ -37,7 +38,7 @@ const FORWARDING = {
 } as const;
 
 export interface NodeNetworkOptions extends Pick<KubeletContext, 'nodeName' | 'clock' | 'log'> {
-  readonly flags: Pick<KubeletFlags, 'cluster-cidr'>;
+  readonly flags: Pick<KubeletFlags, 'cluster-cidr' | 'cluster-dns'>;
   readonly podCidr: Pick<PodCidrFile, 'cidr'>;
   readonly nodes: { list(): readonly NodeObject[] };
   readonly workers: Pick<PodWorkers, 'addresses'>;
@@ -112,7 +113,7 @@ export class NodeNetwork {
   }
 
   async #applyRules(nodes: readonly NodeObject[]): Promise<void> {
-    const { workers } = this.#options;
+    const { flags, nodeName, workers } = this.#options;
     const podCidr = this.#options.podCidr.cidr;
     if (podCidr === undefined) return;
     const hostPorts = workers
@@ -120,10 +121,12 @@ export class NodeNetwork {
       .flatMap(({ pod, podIps }) => podIps.flatMap((podIp) => hostPortsOf(pod, podIp)));
     const input = {
       podCidr,
-      clusterCidr: this.#options.flags['cluster-cidr'],
-      nodeIps: nodes.flatMap((node) =>
-        [internalIp(node, 'IPv4') ?? [], internalIp(node, 'IPv6') ?? []].flat(),
+      clusterCidr: flags['cluster-cidr'],
+      ownIps: ownAddresses(
+        networkInterfaces(),
+        nodes.find(({ metadata }) => metadata.name === nodeName),
       ),
+      dnsIps: flags['cluster-dns'].filter((address) => isIP(address) !== 0),
       hostPorts,
       isBridgeFiltered: isBridgeFiltered(),
     };
@@ -138,17 +141,12 @@ export class NodeNetwork {
     const { log, run = runCommand } = this.#options;
     if (this.#tool === 'iptables') return this.#writeIptables(input);
     try {
-      if (this.#tool === undefined) await run('nft', ['--check', '-f', '-'], nftProbe(input));
       await run('nft', ['-f', '-'], rules);
       this.#tool = 'nft';
     } catch (err) {
       if (this.#tool === 'nft') throw err;
       log.info('nftables failed, falling back to iptables', { err });
-      await this.#writeIptables(input).catch(async (error: unknown) => {
-        // A kernel that only lacks `fib` can still masquerade with nftables.
-        log.warn('iptables failed too, so host ports may not work', { err: error });
-        await run('nft', ['-f', '-'], rules);
-      });
+      await this.#writeIptables(input);
     }
   }
 

@@ -65,7 +65,13 @@ export async function connect(trip: Trip, to: Target): Promise<Step[]> {
     if (mapped === undefined || ip === undefined) continue;
     const target = { address: ip, port: mapped.containerPort };
     const step = passed('Address', `${hostPort(address, port)} is a hostPort of ${nameOf(pod)}.`);
-    return [step, ...leave(trip, node === trip.node ? target : to), ...(await arrive(trip, target))];
+    const isLocal = node === trip.node;
+    const sources = [sourceAt(trip, node, address)];
+    return [
+      step,
+      ...leave(trip, isLocal ? target : to),
+      ...(await arrive(trip, target, sources, { via: node })),
+    ];
   }
   return [
     ...(node === undefined && trip.podAt(address) ? fromOutside(trip, address) : []),
@@ -74,6 +80,9 @@ export async function connect(trip: Trip, to: Target): Promise<Step[]> {
   ];
 }
 
+/** The client's address as `node` sees it. A pod's connections to other nodes are masqueraded. */
+const sourceAt = (trip: Trip, node: Node | undefined, like: string) =>
+  ipLike(node === trip.node ? (trip.client ?? node) : trip.node, like);
 const podsOn = ({ running }: Trip, node: Node) =>
   running.filter(({ spec }) => spec.nodeName === nameOf(node));
 const portsOf = ({ spec }: Trip['pods'][number]) => spec.containers.flatMap(({ ports = [] }) => ports);
@@ -137,8 +146,8 @@ async function throughService(
 
   const isInternal = port.addresses.includes(to.address);
   const isRemote = entry !== trip.node;
-  const isPod = trip.client !== undefined && trip.client.spec.hostNetwork !== true;
-  const source = ipLike(trip.client, to.address);
+  const isPod = !isRemote && trip.client !== undefined && trip.client.spec.hostNetwork !== true;
+  const source = sourceAt(trip, entry, to.address);
   const steps = [...(isInternal ? fromOutside(trip, to.address) : []), ...(isRemote ? leave(trip, to) : [])];
   const proxy = trip.pods.find(
     ({ metadata, spec }) => spec.nodeName === name && metadata.labels?.['k8s-app'] === 'kube-proxy',
@@ -169,7 +178,7 @@ async function throughService(
     );
   }
 
-  let targets = isRemote && !isPod ? port.external : port.everywhere;
+  let targets = isRemote ? port.external : port.everywhere;
   if (isInternal && entry !== undefined) targets = port.internal;
   const field = isInternal ? 'internalTrafficPolicy' : 'externalTrafficPolicy';
   const notLocal = (reason: string) => {
@@ -190,13 +199,14 @@ async function throughService(
     const pod = trip.podAt(target.address);
     const home = trip.nodeAt(target.address) ?? trip.nodeNamed(pod?.spec.nodeName);
     const hides = isMasqueraded || target.address === source;
-    if (isRemote && !hides && home !== entry)
-      return [notLocal(`the reply of ${target.address} to a pod bypasses ${name}`)];
     // A node applies its own pods' policies before it replaces the source address.
     const sources = (entry === undefined ? trip.nodes : [entry]).map((node) =>
       hides && node !== home ? ipLike(node, to.address) : source,
     );
-    return [...(isRemote ? [] : leave(trip, target)), ...(await arrive(trip, target, sources, service))];
+    return [
+      ...(isRemote ? [] : leave(trip, target)),
+      ...(await arrive(trip, target, sources, { service, via: entry })),
+    ];
   });
   return [...steps, ...rest];
 }
@@ -260,7 +270,8 @@ async function arrive(
   trip: Trip,
   to: Target,
   sources = [ipLike(trip.client ?? trip.node, to.address)],
-  service?: Service,
+  // `via` is the node that rewrote the destination.
+  { service, via }: { service?: Service; via?: Node | undefined } = {},
 ): Promise<Step[]> {
   const pod = trip.podAt(to.address);
   const node = trip.nodeAt(to.address) ?? trip.nodeNamed(pod?.spec.nodeName);
@@ -279,7 +290,7 @@ async function arrive(
       sources[0] === to.address ||
       (trip.client?.spec.hostNetwork === true && sources[0] === ipLike(node, to.address));
     return [
-      ...(isExempt ? [] : [checkPolicies(trip, 'ingress', pod, sources, to)]),
+      ...(isExempt ? [] : [checkPolicies(trip, 'ingress', pod, sources, to, via === node)]),
       ...network,
       await checkSocket(trip, pod, to),
     ];

@@ -28,7 +28,8 @@ export function dnsAddresses({ slices }: Trip): string[] {
 
 /**
  * Applies the policies of `pod`. `others` lists the addresses that the other end may have; undefined stands
- * for one outside the cluster.
+ * for one outside the cluster. `isTranslated` is true if the pod's node rewrote the destination, so that the
+ * client is not the ingress controller.
  */
 export function checkPolicies(
   trip: Trip,
@@ -36,6 +37,7 @@ export function checkPolicies(
   pod: Pod,
   others: readonly (string | undefined)[],
   to: Target,
+  isTranslated = false,
 ): Step {
   const name = direction === 'egress' ? 'Egress' : 'Ingress';
   const family = ipFamilyOf(to.address);
@@ -71,7 +73,11 @@ export function checkPolicies(
   const hasPeer = ({ peers }: Pick<Rule, 'peers'>, address: string | undefined) =>
     peers.length === 0 ||
     peers.some((peer) => {
-      if (peer.ipBlock === undefined) return model.addressesOf(namespace, peer).includes(address ?? '');
+      if (peer.ipBlock === undefined)
+        return (
+          model.addressesOf(namespace, peer).includes(address ?? '') &&
+          !(isTranslated && model.nodeAddresses.includes(address ?? ''))
+        );
       const { cidr, except = [] } = peer.ipBlock;
       if (address === undefined)
         return cidr.endsWith('/0') && ipFamilyOf(cidr) === family && except.length === 0;
