@@ -142,6 +142,14 @@ suite('rules in the kernel', { skip: unavailable() }, () => {
     assert.deepEqual(new Set(connect('10.96.0.7', 80, 15)), first);
   });
 
+  test('the rules name their Service, however long its name is', () => {
+    const id = `${'n'.repeat(63)}/${'s'.repeat(63)}:${'p'.repeat(63)}/tcp/80`;
+    for (const port of [web(PODS, 86_400), web([]), { ...web(PODS), internal: [] }]) {
+      apply([{ ...port, id }]);
+      assert.match(inside(['nft', `list table ${TABLE}`]), /10\.96\.0\.7 .*n{63}\/s{63}/);
+    }
+  });
+
   test('connections to a Service without targets, or to an unassigned address, are refused at once', () => {
     apply([web([])]);
     assert.deepEqual(connect('10.96.0.7', 80, 1), ['ECONNREFUSED']);
@@ -172,6 +180,7 @@ suite('rules in the kernel', { skip: unavailable() }, () => {
       fullScript(IPVS_TABLES.IPv4, compileIpvsRules([...servers.values()], new Set(), settings)),
     );
     t.after(() => inside(['nft', `delete table ${IPVS_TABLES.IPv4}`]));
+    assert.match(inside(['nft', `list table ${IPVS_TABLES.IPv4}`]), /80 comment "default\/web"/);
     assert.deepEqual(connect('10.96.0.7', 80, 1), ['']);
   });
 

@@ -6,6 +6,7 @@ import {
   ownChains,
   restoreScript,
   toolPrefix,
+  withoutComments,
 } from './core/iptables.ts';
 import { IPVS_SCHEDULERS, PROXY_MODES } from './core/mode-names.ts';
 import { compileRules, type ProxySettings, TABLES } from './core/nftables.ts';
@@ -20,6 +21,10 @@ import { applyScript, missingExpressions } from './nft.ts';
 import type { ProxyMode } from './proxy.ts';
 import { runTool, succeeds } from './tools.ts';
 import { UserspaceProxy } from './userspace.ts';
+
+const REQUIRED_EXTENSIONS =
+  '-m statistic --mode random --probability 0.5 -m addrtype --dst-type LOCAL -m mark --mark 1 ' +
+  '-m conntrack --ctstate NEW -j MARK --set-xmark 1/1';
 
 type ModeDeps = Pick<NodeDeps, 'clock' | 'log'>;
 
@@ -51,7 +56,7 @@ export async function chooseMode(
   const message = `Services need nftables expressions that this machine lacks: ${missing.join('; ')}`;
   if (requested !== '') throw new Error(message);
   deps.log.warn(message);
-  return (await hasIptables(toolPrefix(settings)))
+  return (await acceptsRule(toolPrefix(settings), REQUIRED_EXTENSIONS))
     ? iptablesMode(settings)
     : userspaceMode({ ...deps, family });
 }
@@ -76,11 +81,15 @@ export function nftablesMode(
 
 export function iptablesMode(settings: ProxySettings): ProxyMode<IptablesRules> {
   const prefix = toolPrefix(settings);
+  let hasComments = false;
   return {
     name: 'iptables',
     compile: (ports) => compileIptables(ports, settings),
     async apply(before, after) {
-      const script = restoreScript(before ?? ownChains(await runTool(`${prefix}-save`, [])), after);
+      if (before === undefined)
+        hasComments = await acceptsRule(prefix, '-m comment --comment probe -j RETURN');
+      const full = restoreScript(before ?? ownChains(await runTool(`${prefix}-save`, [])), after);
+      const script = hasComments ? full : withoutComments(full);
       if (script !== '') await runTool(`${prefix}-restore`, ['--wait', '5', '--noflush'], script);
       if (before !== undefined) return;
       for (const [table, chain, rule] of HOOKS) {
@@ -103,17 +112,15 @@ export function userspaceMode(deps: ModeDeps & Pick<ProxySettings, 'family'>): P
 }
 
 /**
- * Checks for iptables support by adding and removing a chain that uses the required extensions. `--test` is not enough, because the legacy
+ * Checks that iptables supports a rule by adding and removing a chain that has it. `--test` is not enough, because the legacy
  * tool does not contact the kernel in that mode.
  */
-async function hasIptables(prefix: string): Promise<boolean> {
+async function acceptsRule(prefix: string, rule: string): Promise<boolean> {
   const restore = (...lines: readonly string[]) =>
     succeeds(
       `${prefix}-restore`,
       ['--wait', '5', '--noflush'],
       ['*nat', ':KUBE-PROBE - [0:0]', ...lines, 'COMMIT\n'].join('\n'),
     );
-  const matches =
-    '-m statistic --mode random --probability 0.5 -m addrtype --dst-type LOCAL -m mark --mark 1 -m conntrack --ctstate NEW';
-  return (await restore(`-A KUBE-PROBE ${matches} -j MARK --set-xmark 1/1`)) && restore('-X KUBE-PROBE');
+  return (await restore(`-A KUBE-PROBE ${rule}`)) && restore('-X KUBE-PROBE');
 }

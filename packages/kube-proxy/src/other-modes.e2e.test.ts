@@ -97,6 +97,8 @@ suite('Services without nftables', { skip: unavailable() }, () => {
       let text = '';
       child.stdout?.on('data', (data) => (text += String(data)));
       await once(child, 'close');
+      const saved = execFileSync('ip', ['netns', 'exec', name, 'iptables-save'], { encoding: 'utf8' });
+      assert.equal(saved.includes('--comment "default/web has no local endpoints"'), mode === 'iptables');
       assert.deepEqual(JSON.parse(text), {
         service: PODS,
         nodePort: PODS,

@@ -66,7 +66,7 @@ suite('proxy', () => {
     await client.create(EndpointSlice, slice(['10.244.0.2', '10.244.0.3']));
     await clock.advance(50);
     assert.equal(scripts.length, 2);
-    assert.match(scripts[1] ?? '', /10\.96\.0\.7 \. tcp \. 80 : goto svc-/);
+    assert.match(scripts[1] ?? '', /10\.96\.0\.7 \. tcp \. 80 : goto service-/);
     await client.patch(
       Service,
       { namespace: 'default', name: 'web' },

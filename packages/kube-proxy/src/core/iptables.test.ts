@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import fc from 'fast-check';
-import { compileIptables, type IptablesRules, ownChains, restoreScript } from './iptables.ts';
+import {
+  compileIptables,
+  type IptablesRules,
+  ownChains,
+  restoreScript,
+  withoutComments,
+} from './iptables.ts';
 import { compileRelays } from './relays.ts';
 import type { ServicePort } from '@kubelab/api/service-ports';
 
@@ -89,6 +95,24 @@ suite('iptables', () => {
     const shares = (rules.get(chain) ?? []).map((rule) => /--probability (\S+)/.exec(rule)?.[1]?.slice(0, 6));
     assert.deepEqual(shares, [undefined, undefined, undefined, undefined, '0.3333', '0.5000', undefined]);
     assert.equal((rules.get(chain) ?? []).filter((rule) => rule.includes('--rcheck --seconds 60')).length, 3);
+  });
+
+  test('every rule of a Service names it, unless the kernel lacks comments', () => {
+    const rulesOf = (...ports: ServicePort[]) =>
+      restoreScript(undefined, compileIptables(ports, settings))
+        .split('\n')
+        .filter((line) => line.startsWith('-A'));
+    const exposed = { nodePort: 30_000, externalAddresses: ['192.0.2.9'], sourceRanges: ['10.0.0.0/8'] };
+    const common = rulesOf();
+    for (const one of [
+      port(7, [2, 3], { ...exposed, id: 'default/s7:/tcp/80', affinitySeconds: 60 }),
+      port(7, [2], { ...exposed, keepsSource: true, internal: [], external: [] }),
+      port(7, [], exposed),
+    ])
+      for (const rule of rulesOf(one).filter((line) => !common.includes(line))) {
+        assert.match(rule, /--comment "default\/s7[ "]/);
+        assert.match(withoutComments(rule), /^-A (?!.*(comment|")).*-j /);
+      }
   });
 
   test('connections to a Service without endpoints are refused', () => {

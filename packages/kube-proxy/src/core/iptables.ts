@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { hostPort } from '@kubelab/component-base/ip';
-import type { ProxySettings } from './nftables.ts';
+import { portName, type ProxySettings } from './nftables.ts';
 import {
   distinctTargets,
   dropsInternal,
@@ -50,27 +50,32 @@ export function compileIptables(ports: readonly ServicePort[], settings: ProxySe
   for (const port of ports) {
     const { protocol, internal, external, everywhere } = port;
     const name = shortHash(port.id);
-    const is = (address: string, number: number) =>
-      `-d ${hostNetwork(address)} -p ${protocol} -m ${protocol} --dport ${number}`;
+    const to = (number: number, what: string) =>
+      `-p ${protocol} ${comment(port, what)} -m ${protocol} --dport ${number}`;
+    const is = (address: string, what: string) => `-d ${hostNetwork(address)} ${to(port.port, what)}`;
     for (const target of distinctTargets([...internal, ...external, ...everywhere]))
       nat.set(endpointChain(name, target), endpointRules(target, port, name, settings));
     if (internal.length > 0)
-      nat.set(`KUBE-SVC-${name}`, [`! -s ${clusterCidr} ${TO_MARK}`, ...spread(internal, name, port)]);
+      nat.set(`KUBE-SVC-${name}`, [
+        `! -s ${clusterCidr} ${comment(port, 'cluster IP')} ${TO_MARK}`,
+        ...spread(internal, name, port),
+      ]);
     for (const address of port.addresses)
-      if (internal.length > 0) services.push(`${is(address, port.port)} -j KUBE-SVC-${name}`);
-      else refused.push(`${is(address, port.port)} -j ${dropsInternal(port) ? 'DROP' : 'REJECT'}`);
+      if (internal.length > 0) services.push(`${is(address, 'cluster IP')} -j KUBE-SVC-${name}`);
+      else if (dropsInternal(port)) refused.push(`${is(address, 'has no local endpoints')} -j DROP`);
+      else refused.push(`${is(address, 'has no endpoints')} -j REJECT`);
     const isReached = everywhere.length > 0;
     if (isReached && (port.externalAddresses.length > 0 || port.nodePort !== undefined))
       addExternal(nat, name, port, clusterCidr);
     for (const address of port.externalAddresses) {
       const chain = port.guardedAddresses?.includes(address) === true ? 'KUBE-FW' : 'KUBE-EXT';
-      if (isReached) services.push(`${is(address, port.port)} -j ${chain}-${name}`);
-      else refused.push(`${is(address, port.port)} -j REJECT`);
+      const what = port.balancerAddresses?.includes(address) === true ? 'loadbalancer IP' : 'external IP';
+      if (isReached) services.push(`${is(address, what)} -j ${chain}-${name}`);
+      else refused.push(`${is(address, 'has no endpoints')} -j REJECT`);
     }
     if (port.nodePort === undefined) continue;
-    const match = `-p ${protocol} -m ${protocol} --dport ${port.nodePort}`;
-    if (isReached) nodePorts.push(`${match} -j KUBE-EXT-${name}`);
-    else refused.push(`-m addrtype --dst-type LOCAL ${match} -j REJECT`);
+    if (isReached) nodePorts.push(`${to(port.nodePort, '')} -j KUBE-EXT-${name}`);
+    else refused.push(`-m addrtype --dst-type LOCAL ${to(port.nodePort, 'has no endpoints')} -j REJECT`);
   }
   // This rule is last, because a Service's own address may also be an address of the node.
   services.push('-m addrtype --dst-type LOCAL -j KUBE-NODEPORTS');
@@ -84,6 +89,16 @@ export function compileIptables(ports: readonly ServicePort[], settings: ProxySe
   return { nat, filter };
 }
 
+/** Names the Service in a rule, in upstream's words, so that `iptables-save | grep NAME` finds the rule. */
+function comment(port: ServicePort, what = ''): string {
+  return `-m comment --comment "${`${portName(port)} ${what}`.trim()}"`;
+}
+
+/** Adapts a script to a kernel without `xt_comment`. */
+export function withoutComments(script: string): string {
+  return script.replaceAll(/-m comment --comment "[^"]*" /g, '');
+}
+
 /** The iptables version of `addExternal`. See the nftables version for an explanation. */
 function addExternal(
   nat: Map<string, readonly string[]>,
@@ -91,57 +106,66 @@ function addExternal(
   port: ServicePort,
   clusterCidr: string,
 ): void {
-  const drop = '-j MARK --set-xmark 0x8000/0x8000';
+  const about = comment(port, 'external destinations');
+  const drop = `${about} -j MARK --set-xmark 0x8000/0x8000`;
   if (port.sourceRanges !== undefined)
     nat.set(`KUBE-FW-${name}`, [
-      ...port.sourceRanges.map((range) => `-s ${range} -j KUBE-EXT-${name}`),
+      ...port.sourceRanges.map(
+        (range) => `-s ${range} ${comment(port, 'loadbalancer IP')} -j KUBE-EXT-${name}`,
+      ),
       drop,
     ]);
   if (!port.keepsSource) {
-    nat.set(`KUBE-EXT-${name}`, [TO_MARK, ...spread(port.external, name, port)]);
+    nat.set(`KUBE-EXT-${name}`, [`${about} ${TO_MARK}`, ...spread(port.external, name, port)]);
     return;
   }
   nat.set(`KUBE-ALL-${name}`, spread(port.everywhere, name, port));
   nat.set(`KUBE-EXT-${name}`, [
-    `-s ${clusterCidr} -j KUBE-ALL-${name}`,
-    `-m addrtype --src-type LOCAL ${TO_MARK}`,
-    `-m addrtype --src-type LOCAL -j KUBE-ALL-${name}`,
+    `-s ${clusterCidr} ${about} -j KUBE-ALL-${name}`,
+    `${about} -m addrtype --src-type LOCAL ${TO_MARK}`,
+    `${about} -m addrtype --src-type LOCAL -j KUBE-ALL-${name}`,
     ...(port.external.length > 0 ? spread(port.external, name, port) : [drop]),
   ]);
 }
 
 /** Returns rules that send clients with session affinity to their previous endpoint, and distribute all other clients evenly at random. */
-function spread(targets: readonly Target[], name: string, { affinitySeconds }: ServicePort): string[] {
-  const chains = targets.map((target) => endpointChain(name, target));
+function spread(targets: readonly Target[], name: string, port: ServicePort): string[] {
+  const { affinitySeconds } = port;
+  const chains = targets.map((target) => ({
+    chain: endpointChain(name, target),
+    about: comment(port, `-> ${hostPort(target.address, target.port)}`),
+  }));
   const sticky =
     affinitySeconds === undefined
       ? []
       : chains.map(
-          (chain) =>
-            `-m recent --name ${chain} --rcheck --seconds ${affinitySeconds} --reap --rsource -j ${chain}`,
+          ({ chain, about }) =>
+            `${about} -m recent --name ${chain} --rcheck --seconds ${affinitySeconds} --reap --rsource -j ${chain}`,
         );
-  const choices = chains.map((chain, i) => {
+  const choices = chains.map(({ chain, about }, i) => {
     const left = chains.length - i;
     const share = left === 1 ? '' : `-m statistic --mode random --probability ${(1 / left).toFixed(10)} `;
-    return `${share}-j ${chain}`;
+    return `${about} ${share}-j ${chain}`;
   });
   return [...sticky, ...choices];
 }
 
 function endpointRules(
   { address, port: number }: Target,
-  { protocol, affinitySeconds }: ServicePort,
+  port: ServicePort,
   name: string,
   { bridgeBypass, clusterCidr }: ProxySettings,
 ): string[] {
+  const { protocol, affinitySeconds } = port;
+  const about = comment(port);
   const remember =
     affinitySeconds === undefined
       ? ''
       : `-m recent --name ${endpointChain(name, { address, port: number })} --set --rsource `;
   return [
-    `-s ${hostNetwork(address)} ${TO_MARK}`,
-    ...(bridgeBypass ? [`-s ${clusterCidr} ${TO_MARK}`] : []),
-    `-p ${protocol} ${remember}-m ${protocol} -j DNAT --to-destination ${hostPort(address, number)}`,
+    `-s ${hostNetwork(address)} ${about} ${TO_MARK}`,
+    ...(bridgeBypass ? [`-s ${clusterCidr} ${about} ${TO_MARK}`] : []),
+    `-p ${protocol} ${about} ${remember}-m ${protocol} -j DNAT --to-destination ${hostPort(address, number)}`,
   ];
 }
 

@@ -1,6 +1,6 @@
 import { addressOf, type IpvsSettings, type VirtualServer } from './ipvs.ts';
-import { filterChains, MASQUERADE, postrouting, keywordsOf } from './nftables.ts';
-import { type RuleSet, setOfKeys } from './ruleset.ts';
+import { commentOf, filterChains, MASQUERADE, postrouting, keywordsOf } from './nftables.ts';
+import { type MapSpec, type RuleSet, setOfKeys } from './ruleset.ts';
 import { dropsInternal, isWithin } from '@kubelab/api/service-ports';
 
 export const IPVS_TABLES = { IPv4: 'ip kube-ipvs', IPv6: 'ip6 kube-ipvs' } as const;
@@ -19,8 +19,11 @@ export function compileIpvsRules(
   const { ip, type } = keywordsOf(settings);
   const destination = `${ip} daddr . meta l4proto . th dport`;
   const keyOf = ({ address, service, port }: VirtualServer) => `${address} . ${service.protocol} . ${port}`;
-  const setOf = (some: readonly VirtualServer[]) =>
-    setOfKeys(`${type} . inet_proto . inet_service`, some.map(keyOf));
+  const setOf = (some: readonly VirtualServer[]): MapSpec => ({
+    kind: 'set',
+    type: `${type} . inet_proto . inet_service`,
+    elements: new Map(some.map((server) => [keyOf(server), commentOf(server.service)])),
+  });
   const internal = servers.filter(({ kind }) => kind === 'cluster-ip');
   const external = servers.filter(({ kind }) => kind !== 'cluster-ip');
   const isElsewhere = ({ service, targets }: VirtualServer) =>

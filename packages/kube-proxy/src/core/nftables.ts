@@ -57,8 +57,8 @@ export function compileRules(ports: readonly ServicePort[], settings: ProxySetti
     for (const [name, definition] of rules.sets) sets.set(name, definition);
     for (const [key, verdict] of rules.byAddress) byAddress.set(key, verdict);
     for (const [key, verdict] of rules.byNodePort) byNodePort.set(key, verdict);
-    for (const key of rules.refusedAddresses) refusedAddresses.set(key, '');
-    for (const key of rules.refusedNodePorts) refusedNodePorts.set(key, '');
+    for (const key of rules.refusedAddresses) refusedAddresses.set(key, commentOf(port));
+    for (const key of rules.refusedNodePorts) refusedNodePorts.set(key, commentOf(port));
     for (const address of rules.endpoints) itself.set(`${address} . ${address}`, '');
   }
   const { type } = keywordsOf(settings);
@@ -92,14 +92,14 @@ function compilePort(port: ServicePort, settings: ProxySettings): PortRules {
   const byNodePort: [string, string][] = [];
   const refusedAddresses: string[] = [];
   const refusedNodePorts: string[] = [];
-  const name = shortHash(port.id);
+  const name = chainName(port);
   const targets = distinctTargets([...port.internal, ...port.external, ...port.everywhere]);
   for (const target of targets) addTarget(chains, sets, name, target, port, settings);
   const key = `${port.protocol} . ${port.port}`;
-  if (port.internal.length > 0) chains.set(`svc-${name}`, serviceRules(port, name, settings));
+  if (port.internal.length > 0) chains.set(`service-${name}`, serviceRules(port, name, settings));
   for (const address of port.addresses) {
-    if (port.internal.length > 0) byAddress.push([`${address} . ${key}`, `goto svc-${name}`]);
-    else if (dropsInternal(port)) byAddress.push([`${address} . ${key}`, 'drop']);
+    if (port.internal.length > 0) byAddress.push([`${address} . ${key}`, `goto service-${name}`]);
+    else if (dropsInternal(port)) byAddress.push([`${address} . ${key}`, `${commentOf(port)} : drop`]);
     else refusedAddresses.push(`${address} . ${key}`);
   }
   const isReached = port.everywhere.length > 0;
@@ -107,12 +107,13 @@ function compilePort(port: ServicePort, settings: ProxySettings): PortRules {
     addExternal(chains, name, port, settings);
   for (const address of port.externalAddresses) {
     const isGuarded = port.guardedAddresses?.includes(address) === true;
-    if (isReached) byAddress.push([`${address} . ${key}`, `goto ${isGuarded ? 'fw' : 'ext'}-${name}`]);
+    if (isReached)
+      byAddress.push([`${address} . ${key}`, `goto ${isGuarded ? 'firewall' : 'external'}-${name}`]);
     else refusedAddresses.push(`${address} . ${key}`);
   }
   if (port.nodePort !== undefined) {
     const nodeKey = `${port.protocol} . ${port.nodePort}`;
-    if (isReached) byNodePort.push([nodeKey, `goto ext-${name}`]);
+    if (isReached) byNodePort.push([nodeKey, `goto external-${name}`]);
     else refusedNodePorts.push(nodeKey);
   }
   const endpoints = targets.map(({ address }) => address);
@@ -139,8 +140,9 @@ function baseChains(settings: ProxySettings): [string, string[]][] {
         `${ip} daddr ${settings.serviceCidr} reject`,
       ],
     ],
-    ['nat-prerouting', ['type nat hook prerouting priority -100;', 'jump services']],
-    ['nat-output', ['type nat hook output priority -100;', 'jump services']],
+    // Services come before the host ports of a CNI plugin, which match load balancer addresses too.
+    ['nat-prerouting', ['type nat hook prerouting priority -101;', 'jump services']],
+    ['nat-output', ['type nat hook output priority -101;', 'jump services']],
     // A node with a hostNetwork endpoint also connects to itself directly. That is not hairpin traffic.
     ['nat-postrouting', postrouting(settings, 'ct status dnat ')],
     ...filterChains,
@@ -192,16 +194,19 @@ function addExternal(
 ): void {
   const { ip } = keywordsOf(settings);
   if (port.sourceRanges !== undefined)
-    chains.set(`fw-${name}`, [`${ip} saddr { ${port.sourceRanges.join(', ')} } goto ext-${name}`, 'drop']);
+    chains.set(`firewall-${name}`, [
+      `${ip} saddr { ${port.sourceRanges.join(', ')} } goto external-${name}`,
+      'drop',
+    ]);
   if (!port.keepsSource) {
-    chains.set(`ext-${name}`, [MASQUERADE, ...spread(port.external, name, port, settings)]);
+    chains.set(`external-${name}`, [MASQUERADE, ...spread(port.external, name, port, settings)]);
     return;
   }
-  chains.set(`all-${name}`, spread(port.everywhere, name, port, settings));
-  chains.set(`ext-${name}`, [
-    `${ip} saddr ${settings.clusterCidr} goto all-${name}`,
+  chains.set(`cluster-${name}`, spread(port.everywhere, name, port, settings));
+  chains.set(`external-${name}`, [
+    `${ip} saddr ${settings.clusterCidr} goto cluster-${name}`,
     `fib saddr type local ${MASQUERADE}`,
-    `fib saddr type local goto all-${name}`,
+    `fib saddr type local goto cluster-${name}`,
     ...(port.external.length > 0 ? spread(port.external, name, port, settings) : ['drop']),
   ]);
 }
@@ -261,8 +266,24 @@ function bypassRules(settings: ProxySettings): string[] {
     : [];
 }
 
+/** Returns the name by which upstream's rules refer to a Service port, such as `default/web:http`. */
+export function portName({ id }: ServicePort): string {
+  return id.replace(/:?(\/\w+\/\d+)?$/, '');
+}
+
+/** Names the Service on an element of a set. nftables limits comments to 128 characters. */
+export function commentOf(port: ServicePort): string {
+  return `comment "${portName(port).slice(0, 128)}"`;
+}
+
+/** Returns a name such as `1f0c…-default/web/tcp/http`, with room for an endpoint within the limit of 255 characters. */
+function chainName(port: ServicePort): string {
+  const [service, name = ''] = portName(port).split(':');
+  return `${shortHash(port.id)}-${service}/${port.protocol}/${name}`.slice(0, 180);
+}
+
 function targetChain(name: string, { address, port }: Target): string {
-  return `ep-${name}-${nameOf(address)}-${port}`;
+  return `endpoint-${name}__${nameOf(address)}/${port}`;
 }
 
 /**
@@ -270,7 +291,7 @@ function targetChain(name: string, { address, port }: Target): string {
  * set is in use.
  */
 function affinitySet(name: string, { address, port }: Target, seconds: number): string {
-  return `affinity-${name}-${nameOf(address)}-${port}-${seconds}s`;
+  return `affinity-${name}__${nameOf(address)}/${port}-${seconds}s`;
 }
 
 /** Replaces the colons in an address with dots, because nftables names cannot contain colons. */

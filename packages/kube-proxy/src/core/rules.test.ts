@@ -181,10 +181,10 @@ suite('Service ports and their targets', () => {
       maps.get('service-ips')?.elements.get(`${address} . tcp . 80`)?.replace('goto ', '') ?? '';
     assert.match(
       chains.get(chainOf('192.0.2.8'))?.join('; ') ?? '',
-      /^ip saddr { 10\.0\.0\.0\/8 } goto ext-\w+; drop$/,
+      /^ip saddr { 10\.0\.0\.0\/8 } goto external-\w+-default\/web\/tcp\/http; drop$/,
     );
-    assert.match(chainOf('192.0.2.7'), /^ext-/);
-    assert.match(chainOf('10.96.0.7'), /^svc-/);
+    assert.match(chainOf('192.0.2.7'), /^external-/);
+    assert.match(chainOf('10.96.0.7'), /^service-\w+-default\/web\/tcp\/http$/);
   });
 
   test('externalTrafficPolicy Local applies to externalIPs: traffic is dropped if there is no local endpoint', () => {
@@ -196,7 +196,7 @@ suite('Service ports and their targets', () => {
     );
     const { chains, maps } = compileRules(ports, settings);
     const verdict = maps.get('service-ips')?.elements.get('192.0.2.7 . tcp . 80') ?? '';
-    assert.match(verdict, /^goto ext-/);
+    assert.match(verdict, /^goto external-/);
     assert.equal(chains.get(verdict.replace('goto ', ''))?.at(-1), 'drop');
   });
 });
@@ -209,7 +209,7 @@ function applyTo(before: RuleSet, script: string): RuleSet {
     [...before.maps].map(([name, spec]) => [name, { ...spec, elements: new Map(spec.elements) }]),
   );
   const targets = (text: string) =>
-    [...text.matchAll(/(?:goto|jump) ([\w.-]+)/g)].map((match) => match[1] ?? '');
+    [...text.matchAll(/(?:goto|jump) ([\w./-]+)/g)].map((match) => match[1] ?? '');
   for (const line of script.split('\n').filter(Boolean)) {
     const [verb, what, , , name = '', ...rest] = line.split(' ');
     const text = rest.join(' ');
@@ -228,7 +228,7 @@ function applyTo(before: RuleSet, script: string): RuleSet {
       );
     else if (what === 'element') {
       for (const element of text.slice(2, -2).split(', ')) {
-        const [key = '', value = ''] = element.split(' : ');
+        const [key = '', value = ''] = element.split(/ : | (?=comment )/);
         if (verb === 'add') maps.get(name)?.elements.set(key, value);
         else assert.ok(maps.get(name)?.elements.delete(key), `deletes what is not there: ${line}`);
       }
@@ -334,6 +334,7 @@ suite('rule sets', () => {
     assert.ok(rules.maps.get('no-endpoint-services')?.elements.has('10.96.0.1 . tcp . 80'));
     assert.ok(rules.maps.get('no-endpoint-nodeports')?.elements.has('tcp . 30080'));
     assert.equal(rules.maps.get('service-ips')?.elements.size, 0);
+    assert.match(diffScript('ip t', EMPTY, rules), /{ 10.96.0.1 . tcp . 80 comment "a" }/);
   });
 });
 

@@ -11,7 +11,8 @@ export interface RuleSet {
    */
   readonly sets: ReadonlyMap<string, string>;
   /**
-   * The maps and plain sets, by name. A map element has a value such as `goto svc-…`, and the value of a set element is an empty string.
+   * The maps and plain sets, by name. A map element has a value such as `goto service-…`, and the value of a set
+   * element is an empty string. Either may begin with a comment: `comment "…"`, or `comment "…" : drop`.
    */
   readonly maps: ReadonlyMap<string, MapSpec>;
 }
@@ -99,7 +100,8 @@ function elementChanges(
   const fresh: string[] = [];
   for (const [key, value] of before ?? []) if (after.get(key) !== value) gone.push(key);
   for (const [key, value] of after)
-    if (before?.get(key) !== value) fresh.push(value === '' ? key : `${key} : ${value}`);
+    if (before?.get(key) !== value)
+      fresh.push(value === '' ? key : `${key} ${value.startsWith('comment ') ? '' : ': '}${value}`);
   const command = (verb: string, elements: readonly string[]) =>
     elements.length === 0 ? [] : [`${verb} element ${table} ${name} { ${elements.join(', ')} }`];
   return [...command('delete', gone), ...command('add', fresh)];
