@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HealthMetrics, runHealthChecks } from './health.ts';
-import { metricsText } from './metrics-text.ts';
+import { metricsText } from './released-metrics.ts';
 
 test("/readyz supports ?exclude and single-check paths, and lists each check's result when it fails", () => {
   const ask = (path: string) =>

@@ -1,23 +1,38 @@
-import { type MetricFamily, processMetrics, Tally } from './metrics-text.ts';
+import { counter, gauge, Metrics } from './metrics.ts';
+import { collectStartTime } from './process-metrics.ts';
+import { familiesOf, type MetricFamily, storedFamilies } from './metric-families.ts';
 
-/** The results of the health checks that have run, which a component serves as `/metrics/slis`. */
+const LATEST = gauge(
+  'kubernetes_healthcheck',
+  'The latest result of a health check: 1 if it passed, otherwise 0.',
+  ['name', 'type'],
+);
+const TOTAL = counter('kubernetes_healthchecks_total', 'The number of health checks, by result.', [
+  'name',
+  'status',
+  'type',
+]);
+
+/** Records the results of health checks in `page`, which a component serves as `/metrics/slis`. */
 export class HealthMetrics {
-  readonly #latest = new Map<string, MetricFamily['samples'][number]>();
-  readonly #total = new Tally('kubernetes_healthchecks_total', 'The number of health checks, by result.');
+  readonly page: Metrics;
+
+  constructor(metrics = new Metrics()) {
+    this.page = metrics.page('slis');
+    this.page.declare(LATEST);
+    this.page.declare(TOTAL);
+    this.page.onScrape(collectStartTime);
+  }
 
   /** `type` is the endpoint that ran the check: `healthz`, `livez` or `readyz`. */
   record(type: string, name: string, isOk: boolean): void {
-    this.#latest.set(`${type}/${name}`, { labels: { name, type }, value: isOk ? 1 : 0 });
-    this.#total.add({ name, status: isOk ? 'success' : 'error', type });
+    this.page.set(LATEST, { name, type }, isOk ? 1 : 0);
+    this.page.add(TOTAL, { name, status: isOk ? 'success' : 'error', type });
   }
 
+  /** @deprecated Use `page`. */
   get families(): MetricFamily[] {
-    const help = 'The latest result of a health check: 1 if it passed, otherwise 0.';
-    return [
-      { name: 'kubernetes_healthcheck', help, type: 'gauge', samples: [...this.#latest.values()] },
-      this.#total.family,
-      ...processMetrics().filter(({ name }) => name === 'process_start_time_seconds'),
-    ];
+    return [...storedFamilies(this.page), ...familiesOf(collectStartTime)];
   }
 }
 

@@ -21,13 +21,32 @@ export {
   startMember,
   type Surroundings,
 } from './member.ts';
-export * from './metrics-text.ts';
+export { familiesOf, type MetricFamily, type MetricSample } from './metric-families.ts';
+export {
+  counter,
+  DEFAULT_BUCKETS,
+  exponentialBuckets,
+  gauge,
+  histogram,
+  type Labels,
+  type Metric,
+  Metrics,
+  METRICS_CONTENT_TYPE,
+  type Series,
+} from './metrics.ts';
 export { oncePer } from './once-per.ts';
+export { collectBuildInfo } from './process-metrics.ts';
 export * from './random.ts';
 export { readAtMost } from './read-at-most.ts';
 export { realClock, TIMER_MS_MAX } from './real-clock.ts';
 export { realDisk } from './real-disk.ts';
 export { realRandom } from './real-random.ts';
+export {
+  internalErrorsMetric,
+  metricsText,
+  processMetrics,
+  Tally,
+} from './released-metrics.ts';
 export {
   AdaptiveWait,
   /** @deprecated Use `AdaptiveWait`. */

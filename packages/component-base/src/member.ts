@@ -5,6 +5,8 @@ import { errorMessage } from './errors.ts';
 import { envName, type Flags, type FlagSpecs, helpText, parseFlags, UsageError } from './flags.ts';
 import { reportInternalError } from './internal-errors.ts';
 import { createLogger, type LogFields, type Logger } from './log.ts';
+import { Metrics } from './metrics.ts';
+import { collectProcess } from './process-metrics.ts';
 import type { Random } from './random.ts';
 import { realClock } from './real-clock.ts';
 import { realRandom } from './real-random.ts';
@@ -26,6 +28,8 @@ export interface Surroundings {
 /** The arguments of a member's `start`. */
 export interface ComponentContext<S extends FlagSpecs> extends Surroundings {
   readonly flags: Flags<S>;
+  /** The member's own registry. It already has the `process_*` metrics. */
+  readonly metrics: Metrics;
   /** Aborted when the member stops. */
   readonly signal: AbortSignal;
   /** Registers a cleanup function. Cleanup functions run in reverse order of registration. */
@@ -185,8 +189,11 @@ export async function prepareMember<S extends FlagSpecs>(
     log.error(msg, { err });
     stopped = stopParts(new Error(msg, { cause: err }));
   };
+  const metrics = new Metrics();
+  metrics.onScrape(collectProcess);
   const context: ComponentContext<S> = {
     flags,
+    metrics,
     log,
     clock,
     random,

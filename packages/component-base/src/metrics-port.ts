@@ -7,7 +7,10 @@ import { errorMessage } from './errors.ts';
 import type { Flags, FlagSpecs } from './flags.ts';
 import { IDLE_CONNECTION, sendText } from './http.ts';
 import type { Logger } from './log.ts';
-import { type MetricFamily, METRICS_CONTENT_TYPE, metricsText, processMetrics } from './metrics-text.ts';
+import type { MetricFamily } from './metric-families.ts';
+import { Metrics, METRICS_CONTENT_TYPE } from './metrics.ts';
+import { collectBuildInfo } from './process-metrics.ts';
+import { metricsText, processMetrics } from './released-metrics.ts';
 import { lookupOnce } from './shared-lookup.ts';
 import { servePort } from './tcp.ts';
 
@@ -32,7 +35,8 @@ export interface MetricsPortOptions {
   readonly cert: string;
   readonly key: string;
   readonly log: Logger;
-  metrics?(): readonly MetricFamily[];
+  /** The member's registry. Earlier releases took a function, which still works. */
+  readonly metrics?: Metrics | (() => readonly MetricFamily[]);
 }
 
 /** Loads `node:https` on the first connection, because most labs are never scraped and the module takes memory in every process. */
@@ -46,9 +50,10 @@ const REVIEW = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
  * credentials of its own. Resolves with a function that closes the port.
  */
 export async function serveMetricsPort(options: MetricsPortOptions): Promise<() => void> {
-  const { flags, log } = options;
+  const { flags, log, metrics } = options;
   const [, host, port] = /^(.+):(\d+)$/.exec(flags['metrics-bind-address'] ?? '') ?? [];
   if (host === undefined) return () => undefined;
+  if (metrics instanceof Metrics) metrics.onScrape(collectBuildInfo);
   let secure: Server | undefined;
   const close = await servePort({ port: Number(port), host }, (socket) => {
     secure ??= secureServer();
@@ -70,8 +75,11 @@ export async function serveMetricsPort(options: MetricsPortOptions): Promise<() 
     const code = await accessCode(headers.authorization, path);
     if (code !== 200) return sendText(response, code, code === 401 ? 'Unauthorized\n' : 'Forbidden\n');
     if (path !== '/metrics') return sendText(response, 404, '404 page not found\n');
-    const families = [...(options.metrics?.() ?? []), ...processMetrics()];
-    sendText(response, 200, metricsText(families), METRICS_CONTENT_TYPE);
+    const body =
+      metrics instanceof Metrics
+        ? await metrics.text()
+        : metricsText([...(metrics?.() ?? []), ...processMetrics()]);
+    sendText(response, 200, body, METRICS_CONTENT_TYPE);
   }
 
   /** Asks an API server whether the caller may access `path`, and returns 200, 401 or 403. Throws if no API server responds. */

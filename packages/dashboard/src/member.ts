@@ -53,7 +53,7 @@ export const dashboard: ComponentOptions<typeof flags> = {
   name: 'dashboard',
   summary: "Serves the dashboard, a live view of the lab's nodes, pods, components and objects.",
   flags,
-  async start({ flags, log, clock, onStop, hasOwnProcess }) {
+  async start({ flags, log, clock, metrics, onStop, hasOwnProcess }) {
     const [, host, port] = /^(.+):(\d+)$/.exec(flags.listen) ?? [];
     if (host === undefined) throw new UsageError(`invalid address "${flags.listen}": expected host:port`);
     const [ca = '', cert = '', key = ''] = await Promise.all(
@@ -89,7 +89,7 @@ export const dashboard: ComponentOptions<typeof flags> = {
     });
     const pki = dirname(flags['certificate-authority']);
     const files = { ca: `${pki}/ca.crt`, cert: `${pki}/server.crt`, key: `${pki}/server.key` };
-    await serveMetricsPort({ flags, log, ...files }).then(onStop, (err: unknown) =>
+    await serveMetricsPort({ flags, log, metrics, ...files }).then(onStop, (err: unknown) =>
       log.error('failed to serve metrics', { err }),
     );
     log.info('serving the dashboard', { listen: flags.listen });

@@ -57,9 +57,9 @@ async function listenForMembers(context: Context, otherRoutes: OtherRoutes | und
   log.info('serving images', { listen: flags.listen });
 }
 
-async function listenForMetrics({ flags, log, onStop }: Context): Promise<void> {
+async function listenForMetrics({ flags, log, metrics, onStop }: Context): Promise<void> {
   const { 'client-ca-file': ca, 'tls-cert-file': cert, 'tls-private-key-file': key } = flags;
-  await serveMetricsPort({ flags, log, ca, cert, key }).then(onStop, (err: unknown) =>
+  await serveMetricsPort({ flags, log, metrics, ca, cert, key }).then(onStop, (err: unknown) =>
     log.error('could not serve metrics', { err }),
   );
 }

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { ignoring, IngressClass } from '@kubelab/api';
 import { connectFromNode, type KubeClient, serveSecurely } from '@kubelab/client';
-import { type ComponentOptions, metricsText, Tally, UsageError } from '@kubelab/component-base';
+import { type ComponentOptions, counter, UsageError } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
 import { Addresses } from './addresses.ts';
 import { Backends } from './backends.ts';
@@ -13,13 +13,15 @@ import { RoutesWatcher } from './routes-watcher.ts';
 import { IngressServer, type IngressServerOptions } from './server.ts';
 import { sharePorts } from './share-ports.ts';
 
+const REQUESTS = counter('ingress_requests_total', 'External requests, by response status.', ['code']);
+
 export const ingress: ComponentOptions<typeof flags> = {
   name: 'ingress',
   summary: 'Routes HTTP requests from outside the cluster according to Ingresses and Gateways.',
   flags,
   survivesErrors: true,
   async start(context) {
-    const { flags, log, clock, random, onStop } = context;
+    const { flags, log, clock, random, metrics, onStop } = context;
     // 1. Connect to the API server, and create the default IngressClass.
     const { client, createInformers } = await connectFromNode(context, 'ingress');
     await ensureClass(client, flags['ingress-class']);
@@ -37,7 +39,6 @@ export const ingress: ComponentOptions<typeof flags> = {
     const routes = new RoutesWatcher(deps, (hasIngresses) => server.serveIngressAddress(hasIngresses));
 
     // 3. Serve requests.
-    const requests = new Tally('ingress_requests_total', 'External requests, by response status.');
     const server: IngressServer = new IngressServer({
       flags,
       table: () => routes.table,
@@ -51,7 +52,7 @@ export const ingress: ComponentOptions<typeof flags> = {
       isAssigned: (address) => addresses.has(address),
       random,
       log,
-      onAnswer: (code) => requests.add({ code: String(code) }),
+      onAnswer: (code) => metrics.add(REQUESTS, { code }),
     });
     onStop(() => server.stop());
     await routes.start();
@@ -60,7 +61,6 @@ export const ingress: ComponentOptions<typeof flags> = {
     if (flags['node-name'] !== undefined) sharePorts(deps, server, flags['node-name']);
 
     // 4. Serve health and metrics.
-    const metrics = () => metricsText([requests.family]);
     onStop(await serveSecurely({ name: 'ingress', flags, client, clock, log, metrics }));
     log.info('serving', { node: flags['node-name'], address: flags['node-ip'], ...server.ports });
   },

@@ -33,7 +33,7 @@ export const lb: ComponentOptions<typeof flags> = {
   summary:
     'Balances TCP connections across the API servers, and across the nodes for Ingresses. Unresponsive backends are skipped.',
   flags,
-  async start({ flags, log, onStop }) {
+  async start({ flags, log, metrics, onStop }) {
     const balance = async (listen: readonly string[], backends: readonly string[]) => {
       const balancer = new Balancer({
         listen: listen.map(requireAddress),
@@ -55,7 +55,7 @@ export const lb: ComponentOptions<typeof flags> = {
     const pki = flags['pki-dir'];
     const files = { ca: `${pki}/ca.crt`, cert: `${pki}/server.crt`, key: `${pki}/server.key` };
     // A failure is only logged, because the balancer can run without metrics.
-    await serveMetricsPort({ flags, log, ...files }).then(onStop, (err: unknown) =>
+    await serveMetricsPort({ flags, log, metrics, ...files }).then(onStop, (err: unknown) =>
       log.error('failed to serve metrics', { err }),
     );
     log.info('load balancer started', { listen: flags.listen, backends: flags.backends });

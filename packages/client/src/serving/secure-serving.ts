@@ -4,12 +4,14 @@ import { createServer as createHttpsServer, type Server as HttpsServer } from 'n
 import { ConfigMap } from '@kubelab/api';
 import {
   type Clock,
+  collectBuildInfo,
   errorMessage,
   type Flags,
   type FlagSpecs,
   HealthMetrics,
   type Logger,
   type MetricFamily,
+  Metrics,
   METRICS_CONTENT_TYPE,
   metricsText,
   processMetrics,
@@ -56,8 +58,8 @@ export interface ServingOptions extends ReviewClients {
   readonly readyChecks?: Readonly<Record<string, () => boolean>>;
   /** Checks that are only served under their own path, such as `/healthz/NAME`. */
   readonly unlistedChecks?: Readonly<Record<string, () => boolean>>;
-  /** Returns the component's metrics in the Prometheus text format. The server adds the standard process metrics. */
-  metrics(): string | Promise<string>;
+  /** The member's registry. Earlier releases took a function that returns the text of a scrape, which still works. */
+  readonly metrics: Metrics | (() => string | Promise<string>);
 }
 
 export function leadership(name: string, isLeader: boolean): MetricFamily {
@@ -76,10 +78,12 @@ const HEALTH = ['/healthz', '/livez', '/readyz'];
  * manager. Resolves with a function that closes the port.
  */
 export async function serveSecurely(options: ServingOptions): Promise<() => void> {
-  const { flags, log } = options;
+  const { flags, log, metrics } = options;
+  const registry = metrics instanceof Metrics ? metrics : new Metrics();
+  registry.onScrape(collectBuildInfo);
   if (flags['secure-port'] === 0) return () => undefined;
   const auth = new DelegatedAuth(options);
-  const slis = new HealthMetrics();
+  const slis = new HealthMetrics(registry);
   let https: Promise<() => Promise<HttpsServer>> | undefined;
   // Create the TLS server, and a certificate if one is needed, when the first connection arrives. Doing it earlier would slow down startup,
   // and most processes never get a request.
@@ -172,9 +176,12 @@ async function answer(
       if (!isAllowed)
         return send(403, `Forbidden: User "${user.username}" cannot ${verb} path "${url.pathname}"\n`);
     }
-    if (url.pathname === '/metrics/slis') return send(200, metricsText(slis.families), METRICS_CONTENT_TYPE);
+    if (url.pathname === '/metrics/slis') return send(200, await slis.page.text(), METRICS_CONTENT_TYPE);
     if (url.pathname !== '/metrics') return send(404, '404 page not found\n');
-    send(200, (await options.metrics()) + metricsText(processMetrics()), METRICS_CONTENT_TYPE);
+    const { metrics } = options;
+    const text =
+      metrics instanceof Metrics ? await metrics.text() : (await metrics()) + metricsText(processMetrics());
+    send(200, text, METRICS_CONTENT_TYPE);
   } catch (error) {
     send(500, `${errorMessage(error)}\n`);
   }

@@ -1,8 +1,16 @@
+import { must } from '../assert.ts';
 import type { FlagSpec } from '../flags.ts';
 import { parseGoBoolean } from '../flags.ts';
-import type { MetricFamily } from '../metrics-text.ts';
+import { gauge, type Metrics } from '../metrics.ts';
+import { familiesOf, type MetricFamily } from '../metric-families.ts';
 import { FEATURE_GAPS } from './feature-gaps.ts';
 import { type Feature, type FeatureSpec, KNOWN_FEATURES } from './known-features.ts';
+
+const ENABLED = gauge(
+  'kubernetes_feature_enabled',
+  '[BETA] This metric records the data about the stage and enablement of a k8s feature.',
+  ['name', 'stage'],
+);
 
 const SPECS: ReadonlyMap<string, FeatureSpec> = new Map(Object.entries(KNOWN_FEATURES));
 const STAGE_SWITCHES = { AllAlpha: 'ALPHA', AllBeta: 'BETA' } as const;
@@ -33,16 +41,14 @@ export class FeatureGates {
     return this.#wanted.get(name) ?? byStage ?? spec.isDefault;
   }
 
+  /** Sets `kubernetes_feature_enabled`. */
+  collect(scrape: Metrics): void {
+    for (const [name, { stage }] of SPECS) scrape.set(ENABLED, { name, stage }, this.#isOn(name) ? 1 : 0);
+  }
+
+  /** @deprecated Use `collect`. */
   get metrics(): MetricFamily {
-    return {
-      name: 'kubernetes_feature_enabled',
-      help: '[BETA] This metric records the data about the stage and enablement of a k8s feature.',
-      type: 'gauge',
-      samples: [...SPECS].map(([name, { stage }]) => ({
-        labels: { name, stage },
-        value: this.#isOn(name) ? 1 : 0,
-      })),
-    };
+    return must(familiesOf((scrape) => this.collect(scrape))[0], 'there are feature gates');
   }
 }
 
