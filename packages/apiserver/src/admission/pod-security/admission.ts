@@ -24,7 +24,9 @@ import {
   policyOf,
 } from './policy.ts';
 
-const AUDIT_PREFIX = 'pod-security.kubernetes.io/';
+/** The prefix of a namespace's labels and of the audit annotations. */
+const PREFIX = 'pod-security.kubernetes.io/';
+const MODES = ['enforce', 'audit', 'warn'] as const;
 const PODS_TO_CHECK_MAX = 3000;
 
 /**
@@ -70,7 +72,7 @@ function isExempted(attributes: Attributes, spec: Pod['spec'], { defaults, metri
         ? 'runtimeClass'
         : undefined;
   if (why === undefined) return false;
-  attributes.annotate(`${AUDIT_PREFIX}exempt`, why);
+  attributes.annotate(`${PREFIX}exempt`, why);
   metrics?.exempted(attributes);
   return true;
 }
@@ -82,11 +84,32 @@ function checkNamespace(attributes: Attributes, settings: Settings): void {
   const before = policyOf(old?.metadata.labels, settings.defaults?.labels);
   if (now.errors.length > 0 && (old === undefined || !semanticEqual(now.errors, before.errors)))
     throw errors.invalid(Namespace, name, now.errors);
+  const isExempt = settings.defaults?.exemptions.namespaces.includes(name) === true;
+  if (isExempt && old === undefined) warnOfExemption(attributes, now.policy, settings);
   if (old === undefined) return;
   const [next, last] = [now.policy.enforce, before.policy.enforce];
   if (next.level === 'privileged' || semanticEqual(next, last)) return;
   if (next.minor === last.minor && compareLevels(next.level, last.level) <= 0) return;
-  for (const text of existingViolations(settings.lookup.list(Pod, name), name, next)) warn(text);
+  if (isExempt) return warnOfExemption(attributes, now.policy, settings);
+  const exemptClasses = settings.defaults?.exemptions.runtimeClasses ?? [];
+  const pods = settings.lookup
+    .list(Pod, name)
+    .filter(({ spec }) => !exemptClasses.includes(spec.runtimeClassName ?? ''));
+  for (const text of existingViolations(pods, name, next)) warn(text);
+}
+
+/** Warns that the labels of an exempt namespace have no effect, unless they only repeat the defaults. */
+function warnOfExemption({ object, name, warn }: Attributes, policy: Policy, { defaults }: Settings): void {
+  const usual = policyOf(undefined, defaults?.labels).policy;
+  const effect = (one: LevelVersion) => (one.level === 'privileged' ? one.level : levelText(one));
+  if (isPrivileged(policy) || MODES.every((mode) => effect(policy[mode]) === effect(usual[mode]))) return;
+  const hasLabel = (suffix: string) => object?.metadata.labels?.[PREFIX + suffix] !== undefined;
+  const ignored = MODES.filter(
+    (mode) => policy[mode].level !== 'privileged' && (hasLabel(mode) || hasLabel(`${mode}-version`)),
+  ).map((mode) => `${mode}=${levelText(policy[mode])}`);
+  warn(
+    `namespace "${name}" is exempt from Pod Security, and the policy (${ignored.join(', ')}) will be ignored`,
+  );
 }
 
 function existingViolations(pods: readonly Pod[], namespace: string, level: LevelVersion): string[] {
@@ -135,12 +158,12 @@ async function checkPod(attributes: Attributes, settings: Settings): Promise<voi
   if (isExempted(attributes, pod.spec, settings)) return;
   const found = await namespacePolicy(attributes, settings);
   if (found.wrong === undefined && isPrivileged(found.policy)) {
-    attributes.annotate(`${AUDIT_PREFIX}enforce-policy`, 'privileged:latest');
+    attributes.annotate(`${PREFIX}enforce-policy`, 'privileged:latest');
     settings.metrics?.evaluated(attributes, 'enforce', found.policy.enforce, true);
     return;
   }
   if (attributes.operation === 'UPDATE' && !hasNewImages(pod, attributes.old as Pod)) return;
-  attributes.annotate(`${AUDIT_PREFIX}enforce-policy`, levelText(found.policy.enforce));
+  attributes.annotate(`${PREFIX}enforce-policy`, levelText(found.policy.enforce));
   const violations = violationsOf(podLike(pod), found.policy.enforce);
   settings.metrics?.evaluated(attributes, 'enforce', found.policy.enforce, violations.length === 0);
   report(attributes, { ...found, ...settings }, podLike(pod), violations.length === 0);
@@ -187,11 +210,11 @@ function report(
   pod: PodLike,
   warns: boolean,
 ): void {
-  if (wrong !== undefined) attributes.annotate(`${AUDIT_PREFIX}error`, `Failed to parse policy: ${wrong}`);
+  if (wrong !== undefined) attributes.annotate(`${PREFIX}error`, `Failed to parse policy: ${wrong}`);
   const tell = (level: LevelVersion, violations: readonly Violation[]) =>
     `would violate PodSecurity "${levelText(level)}": ${detailText(violations)}`;
   const audited = violationsOf(pod, policy.audit);
-  if (audited.length > 0) attributes.annotate(`${AUDIT_PREFIX}audit-violations`, tell(policy.audit, audited));
+  if (audited.length > 0) attributes.annotate(`${PREFIX}audit-violations`, tell(policy.audit, audited));
   const warned = warns ? violationsOf(pod, policy.warn) : [];
   if (warned.length > 0) attributes.warn(tell(policy.warn, warned));
   if (audited.length > 0) metrics?.evaluated(attributes, 'audit', policy.audit, false);

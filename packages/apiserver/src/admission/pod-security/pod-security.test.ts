@@ -251,7 +251,7 @@ test('an exempt user or RuntimeClass may create a pod that Pod Security rejects 
     apiVersion: 'pod-security.admission.config.k8s.io/v1',
     kind: 'PodSecurityConfiguration',
     defaults: { enforce: 'baseline' },
-    exemptions: { usernames: ['ann'], runtimeClasses: ['vm'] },
+    exemptions: { usernames: ['ann'], runtimeClasses: ['vm'], namespaces: ['free'] },
   };
   const plugins = [{ name: 'PodSecurity', configuration }];
   const file = fileWith({
@@ -272,4 +272,17 @@ test('an exempt user or RuntimeClass may create a pod that Pod Security rejects 
     [await create('bob'), await create('ann'), await create('bob', { runtimeClassName: 'vm' })],
     [403, 201, 201],
   );
+
+  const restrict = async (name: string) => {
+    const body = { metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } };
+    const type = 'application/merge-patch+json';
+    await api.server.objects.upToDate();
+    return (await api.ask(`PATCH /api/v1/namespaces/${name}`, { body, type })).warnings;
+  };
+  assert.match((await restrict('web')).join('\n'), /^existing pods .*\nann: [^\n]*$/);
+  await api.namespace('free');
+  await api.make('/api/v1/namespaces/free/pods', pod('loose', { hostPID: true }));
+  assert.deepEqual(await restrict('free'), [
+    'namespace "free" is exempt from Pod Security, and the policy (enforce=restricted:latest) will be ignored',
+  ]);
 });
