@@ -26,7 +26,9 @@ export type Provider =
 export function parseEncryptionConfig(text: string): EncryptionRule[] {
   const config = recordAt(parse(text.replace(/^\ufeff/, '')), 'the file');
   const { kind, apiVersion, resources, ...unknown } = config;
-  if (kind !== 'EncryptionConfiguration' || apiVersion !== 'apiserver.config.k8s.io/v1')
+  // Upstream still accepts the name and version that the file had before Kubernetes 1.13.
+  const isOldForm = kind === 'EncryptionConfig' && apiVersion === 'v1';
+  if (!isOldForm && (kind !== 'EncryptionConfiguration' || apiVersion !== 'apiserver.config.k8s.io/v1'))
     throw new TypeError('expected kind EncryptionConfiguration and apiVersion apiserver.config.k8s.io/v1');
   refuseUnknown(unknown, '');
   return listAt(resources, 'resources').map((rule, index) => ruleOf(rule, `resources[${index}]`));

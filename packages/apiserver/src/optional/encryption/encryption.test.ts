@@ -144,3 +144,14 @@ const BAD: [text: string, message: RegExp][] = [
 for (const [text, message] of BAD)
   test(`rejects an invalid file: ${message.source.slice(0, 60)}`, () =>
     assert.throws(() => parseEncryptionConfig(text), message));
+
+test('the older form of the file, EncryptionConfig of v1, gives the same rules', () => {
+  const resources = [{ resources: ['secrets'], providers: [{ identity: {} }] }];
+  const rulesOf = (kind: string, apiVersion: string) =>
+    parseEncryptionConfig(JSON.stringify({ kind, apiVersion, resources }));
+  assert.deepEqual(
+    rulesOf('EncryptionConfig', 'v1'),
+    rulesOf('EncryptionConfiguration', 'apiserver.config.k8s.io/v1'),
+  );
+  assert.throws(() => rulesOf('EncryptionConfiguration', 'v1'), /expected kind/);
+});
