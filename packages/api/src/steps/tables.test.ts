@@ -480,12 +480,14 @@ test("a pod's Status column shows Error if one container failed and another comp
 
 test("cells such as the default class marker, an event's source and a missing capacity are formatted like upstream's", () => {
   const isDefault = { annotations: { 'ingressclass.kubernetes.io/is-default-class': 'true' } };
+  const isBetaDefault = { annotations: { 'storageclass.beta.kubernetes.io/is-default-class': 'true' } };
   const nodeInfo = { kernelVersion: '6.1', architecture: 'arm64' };
   const ingress = [{ ip: '10.0.0.2' }, { ip: '10.0.0.1' }, { ip: '10.0.0.2' }];
   const admission = 'admissionregistration.k8s.io';
   const binding = 'validatingadmissionpolicybindings';
   const cases: [Record<string, unknown>, string, unknown][] = [
     [row('ingressclasses', 'networking.k8s.io', {}, isDefault), 'Name', 'x (default)'],
+    [row('storageclasses', 'storage.k8s.io', {}, isBetaDefault), 'Name', 'x (default)'],
     [row('nodes', '', { status: { nodeInfo } }), 'Kernel-Version', '6.1 (arm64)'],
     [
       row('services', '', { spec: { type: 'LoadBalancer' }, status: { loadBalancer: { ingress } } }),

@@ -1,6 +1,6 @@
-import { type Ingress, IngressClass } from '@kubelab/api';
+import { defaultClassName, type Ingress, IngressClass } from '@kubelab/api';
 import { type AdmissionPlugin } from '../contracts/admission.ts';
-import { type DefaultClassDeps, defaultClassName } from './default-class.ts';
+import type { DefaultClassDeps } from './default-class.ts';
 
 const IS_DEFAULT = 'ingressclass.kubernetes.io/is-default-class';
 const CLASS_ANNOTATION = 'kubernetes.io/ingress.class';

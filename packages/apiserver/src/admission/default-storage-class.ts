@@ -1,11 +1,6 @@
-import { type PersistentVolumeClaim, StorageClass, wantsDefaultClass } from '@kubelab/api';
+import { defaultClassName, type PersistentVolumeClaim, StorageClass, wantsDefaultClass } from '@kubelab/api';
 import { type AdmissionPlugin, isCoreObject } from '../contracts/admission.ts';
-import { type DefaultClassDeps, defaultClassName } from './default-class.ts';
-
-const IS_DEFAULT = [
-  'storageclass.kubernetes.io/is-default-class',
-  'storageclass.beta.kubernetes.io/is-default-class',
-];
+import type { DefaultClassDeps } from './default-class.ts';
 
 /**
  * Assigns the default StorageClass to a new claim that does not specify a class. An empty `storageClassName` is preserved, because it
@@ -19,7 +14,7 @@ export function defaultStorageClass({ lookup, upToDate }: DefaultClassDeps): Adm
       const claim = attributes.object as PersistentVolumeClaim;
       if (!wantsDefaultClass(claim)) return;
       await upToDate();
-      const found = defaultClassName(lookup.list(StorageClass), IS_DEFAULT);
+      const found = defaultClassName(lookup.list(StorageClass));
       if (found !== undefined) claim.spec = { ...claim.spec, storageClassName: found };
     },
   };

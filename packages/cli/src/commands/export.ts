@@ -1,6 +1,6 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { StorageClass } from '@kubelab/api';
+import { defaultClassName, StorageClass } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab } from '@kubelab/lab';
@@ -15,7 +15,6 @@ import { defineCommand, toggle } from '../command.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { counted } from '../core/text.ts';
 
-const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 
 const exportObjects = defineCommand({
   usage: 'export <folder> [--secrets]',
@@ -62,10 +61,9 @@ async function requireEmpty(folder: string): Promise<void> {
 
 async function defaultsOf(lab: OpenLab, client: KubeClient): Promise<LabDefaults> {
   const { items } = await client.list(StorageClass);
-  const standard = items.find(({ metadata }) => metadata.annotations?.[DEFAULT_CLASS] === 'true');
   const clocks = clocksOfLab(lab.plan);
   return {
-    storageClass: standard?.metadata.name,
+    storageClass: defaultClassName(items),
     tolerationSeconds: [clocks.notReadyToleration, clocks.unreachableToleration],
   };
 }

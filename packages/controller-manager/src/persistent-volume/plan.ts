@@ -1,5 +1,6 @@
 import {
   BIND_COMPLETED,
+  defaultClassName,
   findVolume,
   isReservedFor,
   type PersistentVolume,
@@ -11,7 +12,6 @@ import {
   volumeModeOf,
   wantsDefaultClass,
 } from '@kubelab/api';
-import { compareText } from '@kubelab/component-base/text';
 import type { Cached } from '../shared/objects.ts';
 
 export type CachedVolume = Cached<PersistentVolume>;
@@ -23,10 +23,6 @@ export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
 const IN_TREE = 'kubernetes.io/';
 /** The in-tree provisioners that CSI drivers have replaced. No other in-tree plugin provisions volumes. */
 const MIGRATED = /\/(aws-ebs|azure-disk|azure-file|cinder|gce-pd|portworx-volume|vsphere-volume)$/;
-const IS_DEFAULT = [
-  'storageclass.kubernetes.io/is-default-class',
-  'storageclass.beta.kubernetes.io/is-default-class',
-];
 
 export interface Notice {
   readonly type: 'Normal' | 'Warning';
@@ -67,7 +63,7 @@ export function planClaim(claim: CachedClaim, view: VolumeView): ClaimPlan {
   const isDelayed = storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
   const volume = findVolume(claim, view.volumes(), { onlyReserved: isDelayed });
   if (volume !== undefined) return { do: 'bind', volume };
-  const storageClassName = wantsDefaultClass(claim) ? defaultClassOf(view.storageClasses()) : undefined;
+  const storageClassName = wantsDefaultClass(claim) ? defaultClassName(view.storageClasses()) : undefined;
   if (storageClassName !== undefined) return { do: 'setClass', storageClassName };
   if (isDelayed && claim.metadata.annotations?.[SELECTED_NODE] === undefined)
     return waitForPod(view.unscheduledUsers(claim));
@@ -84,16 +80,6 @@ export function planClaim(claim: CachedClaim, view: VolumeView): ClaimPlan {
 
 function isExternal(provisioner: string): boolean {
   return !provisioner.startsWith(IN_TREE) || MIGRATED.test(provisioner);
-}
-
-/** Returns the name of the newest default class. Ties are broken by name. */
-function defaultClassOf(classes: readonly CachedClass[]): string | undefined {
-  return classes
-    .map(({ metadata }) => metadata)
-    .filter(({ annotations }) => IS_DEFAULT.some((mark) => annotations?.[mark] === 'true'))
-    .toSorted(
-      (a, b) => compareText(b.creationTimestamp, a.creationTimestamp) || compareText(a.name, b.name),
-    )[0]?.name;
 }
 
 function waitForPod(names: readonly string[]): ClaimPlan {

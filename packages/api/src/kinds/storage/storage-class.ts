@@ -1,6 +1,7 @@
 import { duplicate, invalid, ratcheted, required, tooLong } from '../../field-errors.ts';
 import type { StorageClass } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import { isDefaultClass } from '../../helpers/storage-class.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { labelKeyErrors } from '../../names.ts';
 import { ageOf } from '../shared/age.ts';
@@ -23,9 +24,9 @@ export const storageClassRules: KindRules<StorageClass> = {
       'Age',
     ),
     cells: (storageClass, nowMs) => {
-      const { name, annotations, creationTimestamp } = storageClass.metadata;
+      const { name, creationTimestamp } = storageClass.metadata;
       return [
-        annotations?.[IS_DEFAULT] === 'true' ? `${name} (default)` : name,
+        isDefaultClass(storageClass) ? `${name} (default)` : name,
         storageClass.provisioner,
         storageClass.reclaimPolicy ?? 'Delete',
         storageClass.volumeBindingMode ?? 'Immediate',
@@ -100,5 +101,3 @@ function* storageClassWarnings({ allowedTopologies }: StorageClass): Iterable<st
       if (why !== undefined) yield `allowedTopologies[${index}].matchLabelExpressions[${i}].key: ${why}`;
     }
 }
-
-const IS_DEFAULT = 'storageclass.kubernetes.io/is-default-class';
