@@ -21,7 +21,7 @@ import {
   forbiddenError,
 } from './contracts/authorizer.ts';
 import { acceptedClauses, acceptedTypes, negotiate, type Negotiated } from './core/media-type.ts';
-import { removedVersionHint } from './core/removed-versions.ts';
+import { removedReleaseOf, removedVersionHint } from './core/removed-versions.ts';
 import { isLongRunning, type RequestInfo, requestInfo } from './core/request-info.ts';
 import type { User } from './core/user.ts';
 import type { FlowController } from './flow-control/flow-controller.ts';
@@ -206,8 +206,10 @@ export class Pipeline {
     trace: Trace,
     warnings?: Set<string>,
   ): Promise<{ user: User; access: AccessRequest }> {
-    const authenticated = await this.#deps.authenticator.authenticate(request, warnings);
+    const annotations = this.#deps.audit && new Map<string, string>();
+    const authenticated = await this.#deps.authenticator.authenticate(request, warnings, annotations);
     trace.record = this.#recordOf(request, info, authenticated, trace);
+    for (const [key, value] of annotations ?? []) trace.record?.annotations.set(key, value);
     trace.record?.stage('RequestReceived');
     const access = accessRequestOf(authenticated, info, request.query);
     const impersonated = await this.#deps.impersonation.of(access, request);
@@ -240,7 +242,12 @@ export class Pipeline {
       if (hint !== undefined) warnings.add(hint);
       throw errors.noSuchPath();
     }
-    if (resource.deprecation !== undefined) warnings.add(resource.deprecation);
+    if (resource.deprecation !== undefined) {
+      warnings.add(resource.deprecation);
+      annotations.set('k8s.io/deprecated', 'true');
+      const release = removedReleaseOf(resource.deprecation);
+      if (release !== undefined) annotations.set('k8s.io/removed-release', release);
+    }
     checkScope(resource, info);
     const subresource = resource.subresources.find(({ name }) => name === info.subresource);
     if (info.subresource !== '' && subresource === undefined) throw errors.noSuchPath();

@@ -85,6 +85,28 @@ test('the audit log records the user, request and result at the level that the p
   assert.ok(!text.includes('canary-4711'), 'S6 a secret at level Metadata is not in the log');
 });
 
+test('events mark deprecated APIs and issued tokens, and name the kind of delete options', async (t) => {
+  const policy = { apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules: [{ level: 'Request' }] };
+  const path = fileWith('');
+  const api = await Harness.start({ flags: { 'audit-policy-file': fileWith(policy), 'audit-log-path': path } });
+  t.after(() => api.stop());
+  const last = async () => JSON.parse((await readFile(path, 'utf8')).trim().split('\n').at(-1) ?? '');
+  for (const resource of ['endpoints', 'componentstatuses', 'nodes']) {
+    await api.ask(`GET /api/v1/${resource}`);
+    assert.equal((await last()).annotations['k8s.io/deprecated'], resource === 'nodes' ? undefined : 'true');
+  }
+  const accounts = '/api/v1/namespaces/default/serviceaccounts';
+  await api.make(accounts, { metadata: { name: 'robot' } });
+  await api.make(`${accounts}/robot/token`, { spec: {} });
+  assert.match((await last()).annotations['authentication.kubernetes.io/issued-credential-id'], /^JTI=./);
+  await api.ask(`DELETE ${accounts}/robot`, { body: { propagationPolicy: 'Background' } });
+  assert.deepEqual((await last()).requestObject, {
+    kind: 'DeleteOptions',
+    apiVersion: 'meta.k8s.io/v1',
+    propagationPolicy: 'Background',
+  });
+});
+
 test('failed authentication, denied impersonation and upgraded connections are logged', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-audit-'));
   const path = join(folder, 'audit.log');

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import type { ObjectMeta } from '@kubelab/api';
-import { decodeAs, objectOfProtobuf, parseExactJson } from '@kubelab/api/server';
+import { decodeAs, isObject, objectOfProtobuf, parseExactJson } from '@kubelab/api/server';
 import { attempt, type Clock, rfc3339Micro } from '@kubelab/component-base';
 import type { Impersonated } from '../authn/impersonation.ts';
 import { hasEnvelope } from '../cache/upstream-values.ts';
@@ -117,7 +117,7 @@ export class AuditRecord {
       userAgent: userAgent(this.#request),
       ...(info.isResource ? { objectRef: objectRef(info, sent) } : {}),
       ...(response === undefined ? {} : { responseStatus: statusOf(response, info.verb) }),
-      ...(sent === undefined || this.#rule.level === 'Metadata' ? {} : { requestObject: sent }),
+      ...(sent === undefined || this.#rule.level === 'Metadata' ? {} : { requestObject: withKind(info, sent) }),
       ...(this.#rule.level === 'RequestResponse' && response?.kind === 'body'
         ? { responseObject: this.#json(wholeBody(response.body)) }
         : {}),
@@ -145,6 +145,12 @@ function objectIn(bytes: Uint8Array): unknown {
   return (
     objectOfProtobuf(body) ?? decodeAs('DeleteOptions', body, 'application/vnd.kubernetes.protobuf').object
   );
+}
+
+/** Clients may omit the kind of a deletion's options, but an audit event always has it. */
+function withKind({ verb }: RequestInfo, sent: unknown): unknown {
+  const isOptions = verb.startsWith('delete') && isObject(sent);
+  return isOptions ? { kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/v1', ...sent } : sent;
 }
 
 type WithMetadata = { metadata?: { managedFields?: unknown } };

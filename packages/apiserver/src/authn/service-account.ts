@@ -38,6 +38,8 @@ export interface ServiceAccountTokensOptions {
 
 /** How long a deleted pod's token stays valid, so that the pod can finish its work. */
 const DELETION_LEEWAY_MS = 60_000;
+/** The audit annotation for a pod that still uses a token that the kubelet has replaced. */
+const STALE_TOKEN = 'authentication.k8s.io/stale-token';
 
 /**
  * Tokens of service accounts, signed by the API server and bound to existing objects.
@@ -69,12 +71,13 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     audiences: readonly string[],
     seconds: number,
     warnAfterSeconds?: number,
-  ): Promise<{ token: string; expiresMs: number }> {
+  ): Promise<{ token: string; expiresMs: number; credentialId: string }> {
     const { SignJWT } = await import('jose');
     const nowSeconds = Math.floor(this.#options.clock.now() / 1000);
     const expires = nowSeconds + seconds;
     const { namespace, serviceaccount } = claims;
     const warnafter = warnAfterSeconds === undefined ? undefined : nowSeconds + warnAfterSeconds;
+    const id = this.#options.random.uuid();
     const token = await new SignJWT({ 'kubernetes.io': { ...claims, warnafter } })
       .setProtectedHeader({ alg: this.#signing.algorithm, kid: this.#signing.id })
       .setIssuer(this.issuer)
@@ -83,9 +86,9 @@ export class ServiceAccountTokens implements TokenAuthenticator {
       .setIssuedAt(nowSeconds)
       .setNotBefore(nowSeconds)
       .setExpirationTime(expires)
-      .setJti(this.#options.random.uuid())
+      .setJti(id)
       .sign(this.#signing.key);
-    return { token, expiresMs: expires * 1000 };
+    return { token, expiresMs: expires * 1000, credentialId: `JTI=${id}` };
   }
 
   async authenticate(token: string, audiences: readonly string[]): Promise<FoundToken | undefined> {
@@ -97,7 +100,12 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     if (verified.subject !== serviceAccountUserName(claims.namespace, claims.serviceaccount.name))
       return undefined;
     if (!(await this.#isAlive(claims))) return undefined;
-    return { user: userOf(claims, verified.id), audiences: good };
+    const lateSeconds = Math.floor(this.#options.clock.now() / 1000) - (claims.warnafter || Infinity);
+    const annotations =
+      lateSeconds > 0
+        ? { [STALE_TOKEN]: `subject: ${verified.subject}, seconds after warning threshold: ${lateSeconds}` }
+        : undefined;
+    return { user: userOf(claims, verified.id), audiences: good, annotations };
   }
 
   /** Returns the JSON Web Key Set that is served at `/openid/v1/jwks`. */
@@ -157,9 +165,10 @@ export class ServiceAccountTokens implements TokenAuthenticator {
 function kubernetesClaims(value: unknown): KubernetesClaims | undefined {
   if (!isObject(value)) return undefined;
   const { namespace, serviceaccount, pod, node, secret } = value;
+  const warnafter = typeof value['warnafter'] === 'number' ? value['warnafter'] : undefined;
   if (typeof namespace !== 'string' || !isNamed(serviceaccount)) return undefined;
   for (const bound of [pod, node, secret]) if (bound !== undefined && !isNamed(bound)) return undefined;
-  return { namespace, serviceaccount, pod, node, secret } as KubernetesClaims;
+  return { namespace, serviceaccount, pod, node, secret, warnafter } as KubernetesClaims;
 }
 
 function isNamed(value: unknown): value is Named {

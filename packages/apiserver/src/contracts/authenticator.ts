@@ -18,6 +18,8 @@ export interface FoundToken {
   readonly audiences: readonly string[] | undefined;
   /** A warning for the client that sent the token. */
   readonly warning?: string | undefined;
+  /** Annotations for the request's audit event. */
+  readonly annotations?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface AuthenticatedToken extends FoundToken {
@@ -64,6 +66,7 @@ export class Authenticator {
   async authenticate(
     request: Pick<ApiRequest, 'peer' | 'headers' | 'valuesOf' | 'isUpgrade' | 'path'>,
     warnings?: Set<string>,
+    annotations?: Map<string, string>,
   ): Promise<User> {
     const proxied = this.frontProxy?.userOf(request);
     if (proxied !== undefined) return authenticated(proxied);
@@ -82,6 +85,7 @@ export class Authenticator {
     const found = await this.token(token, this.audiences);
     if (found === undefined) throw errors.unauthorized();
     if (found.warning !== undefined) warnings?.add(found.warning);
+    for (const [key, value] of Object.entries(found.annotations ?? {})) annotations?.set(key, value);
     return authenticated(found.user);
   }
 

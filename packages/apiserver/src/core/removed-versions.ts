@@ -46,3 +46,8 @@ export function removedVersionHint(info: RequestInfo): string | undefined {
   if (!resources.split(' ').includes(info.resource)) return undefined;
   return `${info.resource} of ${asked} were removed in ${since}; use ${successor}`;
 }
+
+/** Returns the release in which a deprecated API is removed, such as `1.39`, if its warning names one. */
+export function removedReleaseOf(deprecation: string): string | undefined {
+  return /unavailable in v(\d+\.\d+)/.exec(deprecation)?.[1];
+}

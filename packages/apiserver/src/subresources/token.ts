@@ -81,12 +81,13 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
   const isOfPod = bound.pod !== undefined && seconds === KUBELET_SECONDS;
   const isForApi = audiences.every((audience) => deps.audiences.includes(audience));
   const isExtended = deps.flags['service-account-extend-token-expiration'] && isOfPod && isForApi;
-  const { token, expiresMs } = await deps.tokens.issue(
+  const { token, expiresMs, credentialId } = await deps.tokens.issue(
     claims,
     audiences,
     isExtended ? EXTENDED_SECONDS : seconds,
     isExtended ? seconds : undefined,
   );
+  attributes.annotate('authentication.kubernetes.io/issued-credential-id', credentialId);
   const issuedMs = expiresMs - (isExtended ? EXTENDED_SECONDS : seconds) * 1000;
   request.metadata = { ...request.metadata, uid, creationTimestamp: rfc3339(issuedMs) };
   return {
