@@ -146,6 +146,7 @@ services:
       - --cluster-domain=cluster.local
       - --load-balancer-range=auto,fd00:10:89::c9-fd00:10:89::fa
       - --gateway-api=true
+      - --use-service-account-credentials=true
       - --root-ca-file=/etc/kubelab/pki/ca.crt
       - --cluster-signing-cert-file=/etc/kubelab/pki/ca.crt
       - --cluster-signing-key-file=/etc/kubelab/pki/ca.key
@@ -174,6 +175,7 @@ services:
       - --cluster-domain=cluster.local
       - --load-balancer-range=auto,fd00:10:89::c9-fd00:10:89::fa
       - --gateway-api=true
+      - --use-service-account-credentials=true
       - --root-ca-file=/etc/kubelab/pki/ca.crt
       - --cluster-signing-cert-file=/etc/kubelab/pki/ca.crt
       - --cluster-signing-key-file=/etc/kubelab/pki/ca.key

@@ -594,6 +594,7 @@ services:
       - --cluster-domain=cluster.local
       - --load-balancer-range=auto
       - --gateway-api=true
+      - --use-service-account-credentials=true
       - --root-ca-file=/etc/kubelab/pki/ca.crt
       - --cluster-signing-cert-file=/etc/kubelab/pki/ca.crt
       - --cluster-signing-key-file=/etc/kubelab/pki/ca.key
@@ -641,6 +642,7 @@ services:
       - --cluster-domain=cluster.local
       - --load-balancer-range=auto
       - --gateway-api=true
+      - --use-service-account-credentials=true
       - --root-ca-file=/etc/kubelab/pki/ca.crt
       - --cluster-signing-cert-file=/etc/kubelab/pki/ca.crt
       - --cluster-signing-key-file=/etc/kubelab/pki/ca.key

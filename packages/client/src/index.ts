@@ -5,7 +5,7 @@ export { WorkQueue, type WorkQueueOptions } from './controller/work-queue.ts';
 export { createEventRecorder, type EventRecorderOptions } from './events/recorder.ts';
 export { createInformerFactory } from './informer/factory.ts';
 export { Reflector, type ReflectorStore } from './informer/reflector.ts';
-export { createClient } from './kube-client.ts';
+export { type ClientGroup, createClient, createClientGroup } from './kube-client.ts';
 export { parseConfig, readConfigFile } from './config-file.ts';
 export { inClusterConfig, type KubeconfigOptions, loadKubeconfig } from './kubeconfig.ts';
 export { runLeaderElection } from './leader-election/leader-election.ts';

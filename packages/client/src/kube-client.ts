@@ -1,11 +1,13 @@
 import { apiErrorFrom, isStatus, type KubeList, type KubeObject, type ResourceType } from '@kubelab/api';
 import { must } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
+import type { KubeApiClient } from '@kubelab/rpc/client';
 import type { KubeVerb } from '@kubelab/rpc/kube-api';
 import { tokenBucket } from './rate-limit.ts';
 import { listQuery, queryString, resourcePath } from './requests.ts';
 import { Origin } from './trace.ts';
 import { callServers } from './transport/call.ts';
+import type { GrpcDeps } from './transport/grpc.ts';
 import { MOVED, type Server, Servers } from './transport/servers.ts';
 import { keepSpread } from './transport/spread.ts';
 import { textOf, type Transport, TransportError } from './transport/transport.ts';
@@ -44,8 +46,38 @@ const PATCH_CONTENT_TYPE: Readonly<Record<PatchType, string>> = {
  * connection is opened before the first call.
  */
 export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClient {
+  return clientOn({ servers: new Servers(config.servers, deps.clock, deps.random) }, config, deps);
+}
+
+/** The clients of a process that acts under several identities. */
+export interface ClientGroup {
+  /** The client with the process's own credentials. */
+  readonly own: KubeClient;
+  /** Creates a client that authenticates with a token. These clients must be closed together. */
+  withToken(token: Pick<ClientConfig, 'freshToken' | 'onUnauthorized'>): KubeClient;
+}
+
+/**
+ * Creates clients that leave a failed server together, as soon as one of them notices the failure. The
+ * clients with tokens also share their gRPC connections, because each connection costs memory and pings.
+ */
+export function createClientGroup(config: ClientConfig, deps: RuntimeDeps): ClientGroup {
+  const servers = new Servers(config.servers, deps.clock, deps.random);
+  const connections = new Map<string, KubeApiClient>();
+  const anonymous = { ...config, cert: undefined, key: undefined, token: undefined, headers: undefined };
+  return {
+    own: clientOn({ servers }, config, deps),
+    withToken: (token) => clientOn({ servers, connections }, { ...anonymous, ...token }, deps),
+  };
+}
+
+interface Shared {
+  readonly servers: Servers;
+  readonly connections?: Map<string, KubeApiClient>;
+}
+
+function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: RuntimeDeps): KubeClient {
   const { clock, log } = deps;
-  const servers = new Servers(config.servers, clock, deps.random);
   const transports = new Map<string, Promise<Transport>>();
   let runningCalls = 0;
   let hasEnded = false;
@@ -138,12 +170,17 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
     const waitMs = path.startsWith('/apis/coordination.') ? 0 : (reserveToken?.() ?? 0);
     if (waitMs > 0) await clock.sleep(waitMs, closed);
     runningCalls++;
-    const response = await (origin === undefined ? send() : origin.sign(path, send)).finally(
-      () => runningCalls--,
-    );
-    if (config.ignoresWarnings !== true)
-      for (const warning of response.warnings) log.warn('api server warning', { path, warning });
-    return (response.body.length === 0 ? undefined : JSON.parse(textOf(response.body))) as R;
+    try {
+      const response = await (origin === undefined ? send() : origin.sign(path, send));
+      if (config.ignoresWarnings !== true)
+        for (const warning of response.warnings) log.warn('api server warning', { path, warning });
+      return (response.body.length === 0 ? undefined : JSON.parse(textOf(response.body))) as R;
+    } catch (error) {
+      if (isStatus(error, 'Unauthorized')) config.onUnauthorized?.();
+      throw error;
+    } finally {
+      runningCalls--;
+    }
   }
 
   async function* watch<T extends KubeObject>(
@@ -208,7 +245,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
     if (hasEnded) return Promise.reject(new Error(CLOSED));
     let transport = transports.get(server.url);
     if (transport === undefined) {
-      transport = openTransport(server.url, config, deps);
+      transport = openTransport(server.url, config, { dial: deps.dial, connections });
       transports.set(server.url, transport);
     }
     return transport;
@@ -229,7 +266,7 @@ interface CallOptions {
 }
 
 /** Imports only the transport that the URL needs, because gRPC and HTTPS each use a few megabytes of memory. */
-async function openTransport(url: string, config: ClientConfig, deps: RuntimeDeps): Promise<Transport> {
+async function openTransport(url: string, config: ClientConfig, deps: GrpcDeps): Promise<Transport> {
   if (/^grpcs?:/.test(url)) return (await import('./transport/grpc.ts')).grpcTransport(url, config, deps);
   return (await import('./transport/rest.ts')).restTransport(url, config);
 }

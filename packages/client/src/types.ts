@@ -259,6 +259,8 @@ export interface ClientConfig {
   readonly token?: string | undefined;
   /** Returns the current token for each request, for tokens that are rotated. It takes precedence over `token`. */
   readonly freshToken?: (() => Promise<string | undefined>) | undefined;
+  /** Called when a server rejects the credentials, so that `freshToken` can stop returning that token. */
+  readonly onUnauthorized?: (() => void) | undefined;
   /** Extra headers such as `Impersonate-User`. REST only. */
   readonly headers?: Readonly<Record<string, string | string[]>> | undefined;
   /** The name to verify in the server's certificate, if it is not the host of the URL. */

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import {
   type Controller,
-  createClient,
+  createClientGroup,
   createController,
   createEventRecorder,
   createInformerFactory,
@@ -65,7 +65,8 @@ async function start(context: Context): Promise<void> {
     // Controllers must maintain deprecated kinds such as Endpoints, so warnings would fill the log.
     ignoresWarnings: true,
   };
-  const client = createClient(config, runtime);
+  const clients = createClientGroup(config, runtime);
+  const client = clients.own;
   onStop(() => client.close({ isFinal: true }));
   const closed = new AbortController();
   onStop(() => closed.abort());
@@ -91,7 +92,7 @@ async function start(context: Context): Promise<void> {
 
   // 4. Create a client for each controller, if the controllers use their own service accounts.
   const accounts = flags['use-service-account-credentials']
-    ? new ServiceAccountClients({ client, config, ...runtime })
+    ? new ServiceAccountClients(clients, clock)
     : undefined;
   onStop(() => accounts?.close());
 
@@ -99,6 +100,7 @@ async function start(context: Context): Promise<void> {
   const onStoppedLeading = () => fatal('leader election lost');
   whileLeading(context, { client, name: NAME, onStoppedLeading }, (signal) => {
     const informers = createInformerFactory(client, runtime, { optionalGroups: true });
+    const started: string[] = [];
     for (const { name, component = name, make } of selected) {
       const own = accounts?.of(name) ?? client;
       const events = createEventRecorder(own, { component, signal: closed.signal, ...runtime });
@@ -106,9 +108,11 @@ async function start(context: Context): Promise<void> {
         { client: own, informers, events, ...runtime },
         { ...options, cacheClient: client, processStartMs, signal },
       );
-      if (spec !== undefined)
-        controllers.push(createController(waitingForOwnRole(name, spec, clock), runtime));
+      if (spec === undefined) continue;
+      controllers.push(createController(waitingForOwnRole(name, spec, clock), runtime));
+      started.push(name);
     }
+    accounts?.createFor(started, informers, signal);
     log.info('controllers starting', { controllers: controllers.map(({ name }) => name) });
     return runControllers(controllers, informers, signal);
   });

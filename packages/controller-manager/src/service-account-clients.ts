@@ -1,8 +1,12 @@
 import { ignoring, ServiceAccount, type TokenRequest } from '@kubelab/api';
-import { type ClientConfig, createClient, type KubeClient, type RuntimeDeps } from '@kubelab/client';
+import type { ClientGroup, InformerFactory, KubeClient } from '@kubelab/client';
+import { type Clock, errorMessage } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { controllerNamed } from './controllers.ts';
 
 const NAMESPACE = 'kube-system';
+/** Marks the accounts as part of every cluster, like their roles, so that `kubelab export` leaves them out. */
+const LABELS = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };
 const TOKEN_SECONDS = 3600;
 /** A token is renewed after this fraction of its lifetime. */
 const RENEW_AFTER = 0.8;
@@ -17,54 +21,61 @@ export function accountOf(controller: string): string | undefined {
     : (controllerNamed(controller)?.account ?? controller);
 }
 
-export interface ServiceAccountClientsDeps extends RuntimeDeps {
-  /** The process's own client, which creates the service accounts and requests their tokens. */
-  readonly client: KubeClient;
-  readonly config: ClientConfig;
-}
-
 /**
  * For `--use-service-account-credentials`: each controller writes as its own least-privilege service account. ROLE-1: upstream's
  * roles are sufficient for every controller that upstream also has.
  */
 export class ServiceAccountClients {
-  readonly #deps: ServiceAccountClientsDeps;
+  readonly #group: ClientGroup;
+  readonly #clock: Clock;
   readonly #clients = new Map<string, KubeClient>();
 
-  constructor(deps: ServiceAccountClientsDeps) {
-    this.#deps = deps;
+  /** The group's own client creates the service accounts and requests their tokens. */
+  constructor(group: ClientGroup, clock: Clock) {
+    this.#group = group;
+    this.#clock = clock;
   }
 
   /** Controllers with the same service account share a client. */
   of(controller: string): KubeClient {
     const account = accountOf(controller);
-    if (account === undefined) return this.#deps.client;
+    if (account === undefined) return this.#group.own;
     let client = this.#clients.get(account);
     if (client === undefined) {
-      const { servers, ca, serverName, userAgent, rateLimit, ignoresWarnings } = this.#deps.config;
-      const freshToken = this.#tokens(account);
-      client = createClient(
-        { servers, ca, serverName, userAgent, rateLimit, ignoresWarnings, freshToken },
-        this.#deps,
-      );
+      client = this.#group.withToken(this.#tokens(account));
       this.#clients.set(account, client);
     }
     return client;
+  }
+
+  /** Creates the missing accounts of these controllers, so that they exist before their first use. */
+  createFor(controllers: readonly string[], informers: InformerFactory, signal: AbortSignal): void {
+    const existing = informers.of(ServiceAccount);
+    const accounts = new Set(controllers.flatMap((controller) => accountOf(controller) ?? []));
+    const create = (account: string) =>
+      existing.get(`${NAMESPACE}/${account}`) === undefined ? this.#create(account) : Promise.resolve();
+    informers
+      .waitForSync(signal)
+      .then(() => Promise.all(accounts.values().map(create)))
+      .catch(harmless('the first token request creates a missing account, and reports any error'));
   }
 
   close(): void {
     for (const client of this.#clients.values()) client.close({ isFinal: true });
   }
 
-  /** Returns a function that requests a new token when the last one is due for renewal. Concurrent calls share one request. */
-  #tokens(account: string): () => Promise<string> {
-    const { clock } = this.#deps;
+  /**
+   * Requests a new token when the last one is due for renewal, or was rejected because someone deleted its
+   * account. Concurrent calls share one request.
+   */
+  #tokens(account: string) {
+    const clock = this.#clock;
     let last: { readonly token: Promise<string>; readonly renewAtMs: number } | undefined;
-    return () => {
-      if (last !== undefined && clock.monotonic() < last.renewAtMs) return last.token;
-      const token = this.#request(account);
-      const renewAtMs = clock.monotonic() + TOKEN_SECONDS * 1000 * RENEW_AFTER;
-      const mine = { token, renewAtMs };
+    const freshToken = () => {
+      if (last !== undefined && clock.now() < last.renewAtMs) return last.token;
+      const token = this.#token(account);
+      // Tokens expire by the wall clock, which also advances while a laptop sleeps.
+      const mine = { token, renewAtMs: clock.now() + TOKEN_SECONDS * 1000 * RENEW_AFTER };
       last = mine;
       token.catch(() => {
         // The caller gets the error. Forget the failed request, so that the next call retries.
@@ -72,13 +83,28 @@ export class ServiceAccountClients {
       });
       return token;
     };
+    return { freshToken, onUnauthorized: () => void (last = undefined) };
+  }
+
+  async #token(account: string): Promise<string> {
+    try {
+      const token = await this.#request(account).catch(ignoring('NotFound'));
+      if (token !== undefined) return token;
+      await this.#create(account);
+      return await this.#request(account);
+    } catch (cause) {
+      // A controller must not take this request's NotFound or Conflict for the answer to its own.
+      throw new Error(`cannot get a token for ${NAMESPACE}/${account}: ${errorMessage(cause)}`, { cause });
+    }
+  }
+
+  async #create(account: string): Promise<void> {
+    const metadata = { name: account, namespace: NAMESPACE, labels: LABELS };
+    await this.#group.own.create(ServiceAccount, { metadata }).catch(ignoring('AlreadyExists'));
   }
 
   async #request(account: string): Promise<string> {
-    const { client } = this.#deps;
-    const metadata = { name: account, namespace: NAMESPACE };
-    await client.create(ServiceAccount, { metadata }).catch(ignoring('AlreadyExists'));
-    const { status } = await client.createSubresource<TokenRequest>(
+    const { status } = await this.#group.own.createSubresource<TokenRequest>(
       ServiceAccount,
       { namespace: NAMESPACE, name: account },
       'token',

@@ -55,6 +55,7 @@ export async function startGuests(context: Context, cluster: Cluster): Promise<v
 
   await start(controllerManager, 'system:kube-controller-manager', {
     ...ALONE,
+    'use-service-account-credentials': true,
     'cluster-cidr': podRanges,
     'service-cluster-ip-range': serviceRange,
     // Hollow nodes serve no DNS.

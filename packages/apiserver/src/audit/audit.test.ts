@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createPrivateKey } from 'node:crypto';
 import { mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -8,8 +9,9 @@ import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
 import type { KubeObject } from '@kubelab/api';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
+import { SignJWT } from 'jose';
 import { fileWith, kubeconfigFor } from '../testing/files.ts';
-import { Harness } from '../testing/harness.ts';
+import { Harness, TEST_CONFIG, whoIs } from '../testing/harness.ts';
 import { LogFile } from './log-file.ts';
 import { AuditPolicy } from './policy.ts';
 
@@ -85,10 +87,12 @@ test('the audit log records the user, request and result at the level that the p
   assert.ok(!text.includes('canary-4711'), 'S6 a secret at level Metadata is not in the log');
 });
 
-test('events mark deprecated APIs and issued tokens, and name the kind of delete options', async (t) => {
+test('events mark deprecated APIs, issued tokens and legacy tokens, and name the kind of delete options', async (t) => {
   const policy = { apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules: [{ level: 'Request' }] };
   const path = fileWith('');
-  const api = await Harness.start({ flags: { 'audit-policy-file': fileWith(policy), 'audit-log-path': path } });
+  const api = await Harness.start({
+    flags: { 'audit-policy-file': fileWith(policy), 'audit-log-path': path },
+  });
   t.after(() => api.stop());
   const last = async () => JSON.parse((await readFile(path, 'utf8')).trim().split('\n').at(-1) ?? '');
   for (const resource of ['endpoints', 'componentstatuses', 'nodes']) {
@@ -96,9 +100,29 @@ test('events mark deprecated APIs and issued tokens, and name the kind of delete
     assert.equal((await last()).annotations['k8s.io/deprecated'], resource === 'nodes' ? undefined : 'true');
   }
   const accounts = '/api/v1/namespaces/default/serviceaccounts';
-  await api.make(accounts, { metadata: { name: 'robot' } });
+  const { metadata } = await api.make(accounts, { metadata: { name: 'robot' } });
   await api.make(`${accounts}/robot/token`, { spec: {} });
   assert.match((await last()).annotations['authentication.kubernetes.io/issued-credential-id'], /^JTI=./);
+  const claim = 'kubernetes.io/serviceaccount';
+  const key = createPrivateKey(TEST_CONFIG.signingKey);
+  const token = await new SignJWT({
+    [`${claim}/namespace`]: 'default',
+    [`${claim}/secret.name`]: 'robot-token',
+    [`${claim}/service-account.name`]: 'robot',
+    [`${claim}/service-account.uid`]: metadata.uid,
+  })
+    .setProtectedHeader({ alg: key.asymmetricKeyType === 'rsa' ? 'RS256' : 'ES256' })
+    .setIssuer('kubernetes/serviceaccount')
+    .setSubject('system:serviceaccount:default:robot')
+    .sign(key);
+  await api.make('/api/v1/namespaces/default/secrets', {
+    metadata: { name: 'robot-token' },
+    stringData: { token },
+  });
+  await whoIs(api, { token });
+  const { annotations } = await last();
+  assert.equal(annotations['authentication.k8s.io/legacy-token'], 'system:serviceaccount:default:robot');
+  assert.equal(annotations['authentication.k8s.io/legacy-token-manual-secret'], 'robot-token');
   await api.ask(`DELETE ${accounts}/robot`, { body: { propagationPolicy: 'Background' } });
   assert.deepEqual((await last()).requestObject, {
     kind: 'DeleteOptions',

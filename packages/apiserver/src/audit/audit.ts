@@ -117,7 +117,9 @@ export class AuditRecord {
       userAgent: userAgent(this.#request),
       ...(info.isResource ? { objectRef: objectRef(info, sent) } : {}),
       ...(response === undefined ? {} : { responseStatus: statusOf(response, info.verb) }),
-      ...(sent === undefined || this.#rule.level === 'Metadata' ? {} : { requestObject: withKind(info, sent) }),
+      ...(sent === undefined || this.#rule.level === 'Metadata'
+        ? {}
+        : { requestObject: withKind(info, sent) }),
       ...(this.#rule.level === 'RequestResponse' && response?.kind === 'body'
         ? { responseObject: this.#json(wholeBody(response.body)) }
         : {}),

@@ -36,6 +36,16 @@ export interface ServiceAccountTokensOptions {
   readonly random: Random;
 }
 
+/** The contents of a token whose signature is valid. The objects that it is bound to may no longer exist. */
+interface Verified {
+  readonly claims: KubernetesClaims;
+  readonly audiences: readonly string[];
+  readonly subject: string;
+  readonly id: string | undefined;
+  readonly expiresMs: number;
+}
+
+const VERIFIED_TOKENS_MAX = 2048;
 /** How long a deleted pod's token stays valid, so that the pod can finish its work. */
 const DELETION_LEEWAY_MS = 60_000;
 /** The audit annotation for a pod that still uses a token that the kubelet has replaced. */
@@ -52,6 +62,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   readonly #options: ServiceAccountTokensOptions;
   readonly #signing: VerificationKey;
   readonly #keys: readonly VerificationKey[];
+  readonly #verified = new Map<string, Verified>();
 
   constructor(options: ServiceAccountTokensOptions) {
     this.#options = options;
@@ -130,7 +141,10 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return [...new Set(this.#keys.map(({ algorithm }) => algorithm))];
   }
 
-  async #verify(token: string) {
+  /** Verifies a token's signature once, because each controller sends its token with every request. */
+  async #verify(token: string): Promise<Verified | undefined> {
+    const known = this.#verified.get(token);
+    if (known !== undefined && this.#options.clock.now() < known.expiresMs) return known;
     const payload = await verifyToken(this.#keys, token, {
       issuer: [...this.#options.issuers],
       requiredClaims: ['exp', 'aud', 'sub'],
@@ -139,7 +153,11 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const claims = kubernetesClaims(payload?.['kubernetes.io']);
     if (payload === undefined || claims === undefined) return undefined;
     const audiences = typeof payload.aud === 'string' ? [payload.aud] : (payload.aud ?? []);
-    return { claims, audiences, subject: payload.sub ?? '', id: payload.jti };
+    const expiresMs = (payload.exp ?? 0) * 1000;
+    const verified = { claims, audiences, subject: payload.sub ?? '', id: payload.jti, expiresMs };
+    if (this.#verified.size >= VERIFIED_TOKENS_MAX) this.#verified.clear();
+    this.#verified.set(token, verified);
+    return verified;
   }
 
   async #isAlive({ namespace, serviceaccount, pod, secret, node }: KubernetesClaims): Promise<boolean> {

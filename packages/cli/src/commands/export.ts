@@ -15,7 +15,6 @@ import { defineCommand, toggle } from '../command.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { counted } from '../core/text.ts';
 
-
 const exportObjects = defineCommand({
   usage: 'export <folder> [--secrets]',
   summary:

@@ -6,10 +6,19 @@ import { refusalOf } from './call.ts';
 import { Channel } from './channel.ts';
 import { textOf, type Transport, TransportError, type WatchFrame } from './transport.ts';
 
+export interface GrpcDeps extends Dialer {
+  /** The connections by URL, if several transports share them. Closing one transport closes its connection. */
+  readonly connections?: Map<string, KubeApiClient> | undefined;
+}
+
 /**
  * Creates a transport for kubelab's gRPC protocol. Calls share one HTTP/2 connection, and all watches share one stream on that connection.
  */
-export function grpcTransport(server: string, config: ClientConfig, { dial }: Dialer = {}): Transport {
+export function grpcTransport(
+  server: string,
+  config: ClientConfig,
+  { dial, connections }: GrpcDeps = {},
+): Transport {
   const { ca, cert, key, serverName, token } = config;
   const identity = cert === undefined || key === undefined ? {} : { cert, key };
   const tls =
@@ -18,7 +27,8 @@ export function grpcTransport(server: string, config: ClientConfig, { dial }: Di
     const fresh = config.freshToken === undefined ? token : await config.freshToken();
     return fresh === undefined ? undefined : `Bearer ${fresh}`;
   };
-  const client = dial?.(server) ?? kubeApiClient(server, { tls });
+  const client = connections?.get(server) ?? dial?.(server) ?? kubeApiClient(server, { tls });
+  connections?.set(server, client);
   let stream: WatchStream | undefined;
 
   return {

@@ -321,8 +321,9 @@ function addonSettings(plan: LabPlan) {
     // because the container engine chooses the subnet.
     'load-balancer-range': hasExtra(plan, 'load-balancer') ? balancerRanges(plan) : undefined,
     'gateway-api': hasPodNetwork && hasExtra(plan, 'ingress') ? true : undefined,
-    // Upstream's API server grants the controllers' permissions only to their service accounts.
-    'use-service-account-credentials': hasBuiltInRoles ? undefined : true,
+    // An older lab needs this too if it runs upstream's API server, which grants the controllers'
+    // permissions only to their service accounts.
+    'use-service-account-credentials': plan.hasControllerAccounts ?? (hasBuiltInRoles ? undefined : true),
   };
 }
 

@@ -67,6 +67,8 @@ export interface LabPlan extends LabBasics, PartChoices, AddonPods {
   readonly clusterDomain: string;
   /** Set if the control-plane nodes use kubeadm's file layout. Labs from earlier versions use JSON static pod manifests instead. */
   readonly layout?: 'kubeadm' | undefined;
+  /** Set if each controller acts as its own service account. In labs from earlier versions, they are one user. */
+  readonly hasControllerAccounts?: true | undefined;
   /** Present if the user installs the CNI plugin. */
   readonly cni?: 'none' | undefined;
   /** Set if systemd runs as PID 1 on each node. */

@@ -102,6 +102,7 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
     nodeCpu: request.nodeCpu,
     nodeMemory: request.nodeMemory,
     ...(request.controlPlanePods === true ? { layout: 'kubeadm' } : {}),
+    hasControllerAccounts: true,
     ...chooseAddonPods(request),
     members: [],
   };
