@@ -16,6 +16,7 @@ import { wantedBasics, wantedNamespace, wantedServiceCidr } from './bootstrap/ba
 import { ensureAll } from './bootstrap/ensure.ts';
 import { advertiseAddress, MasterService } from './bootstrap/kubernetes-service.ts';
 import { wantedPolicy } from './bootstrap/policy.ts';
+import { retryWhileEtcdIsSlow } from './bootstrap/retry.ts';
 import { type Configuration, readConfiguration } from './configuration.ts';
 import { Admission } from './contracts/admission.ts';
 import { createStorage, wrapStore } from './create-storage.ts';
@@ -253,17 +254,20 @@ export class ApiServer {
    */
   async bootstrap(hook?: () => Promise<void> | undefined): Promise<void> {
     const { store, objects, masterService, aggregator, workers, state, signal, log } = this.#parts;
-    await ensureAll(objects, [
-      ...wantedBasics(this.#parts),
-      ...wantedPolicy(this.lookup),
-      wantedAuthentication(this.authorities, this.#parts),
-    ]);
+    const run = (step: () => Promise<unknown>) => retryWhileEtcdIsSlow(step, this.#parts);
+    await run(() =>
+      ensureAll(objects, [
+        ...wantedBasics(this.#parts),
+        ...wantedPolicy(this.lookup),
+        wantedAuthentication(this.authorities, this.#parts),
+      ]),
+    );
     state.done.add('defaultObjects');
-    await repairClaims(store, objects);
+    await run(() => repairClaims(store, objects));
     signal.throwIfAborted();
     await masterService.start();
     state.done.add('kubernetesService');
-    await aggregator.register();
+    await run(() => aggregator.register());
     state.done.add('localApiServices');
     signal.throwIfAborted();
     for (const worker of workers) worker.start();

@@ -45,6 +45,20 @@ export function msToBeat(nowMs: number, periodMs: number): number {
   return periodMs - (lateMs > 0.95 * tickMs ? lateMs - tickMs : lateMs);
 }
 
+const AWAKE_SLICES = 5;
+
+/**
+ * Like `clock.setTimer`, for a timeout that judges a peer. After a stall of this process, an ordinary timer
+ * fires before the responses that arrived meanwhile are read. This one waits in several slices, so a stall
+ * uses up only one of them, and I/O is handled between them.
+ */
+export function setAwakeTimer(clock: Pick<Clock, 'setTimer'>, delayMs: number, fn: () => void): Timer {
+  const wait = (slices: number): Timer =>
+    clock.setTimer(delayMs / AWAKE_SLICES, () => (slices === 1 ? fn() : void (timer = wait(slices - 1))));
+  let timer = wait(AWAKE_SLICES);
+  return { cancel: () => timer.cancel() };
+}
+
 /** Implements `sleep` with any clock's timer. */
 export function sleepOn(
   clock: Pick<Clock, 'setTimer'>,

@@ -2,7 +2,7 @@ import type { Client, ClientDuplexStream, StatusObject } from '@grpc/grpc-js';
 import { must } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { type BatchRequest, type BatchResponse, batchService } from './batch.ts';
-import { REFUSED, RpcError, StatusCode, UnsentError } from './status.ts';
+import { inPlainWords, REFUSED, RpcError, StatusCode, TIMED_OUT, UnsentError } from './status.ts';
 
 /**
  * The maximum size of a batched request. A larger request gets its own stream, so that it does not delay other calls, such as a Lease
@@ -19,7 +19,7 @@ export class BatchStream {
   readonly #stream: ClientDuplexStream<unknown, unknown>;
   readonly #waiting = new Map<number, PromiseWithResolvers<Uint8Array>>();
   readonly #unwritten = new Map<number, BatchRequest>();
-  /** The ids of sent calls that have timed out, until the server is told. */
+  /** The ids of sent calls that have timed out or were cancelled, until the server is told. */
   readonly #expired: number[] = [];
   #isWriting = false;
   #isClosed = false;
@@ -35,27 +35,30 @@ export class BatchStream {
       while (this.#stream.read() !== null);
       this.isOpen = false;
       for (const { reject } of this.#waiting.values())
-        reject(new RpcError(code || StatusCode.UNAVAILABLE, details));
+        reject(new RpcError(code || StatusCode.UNAVAILABLE, inPlainWords(details)));
     });
   }
 
-  async call(request: Omit<BatchRequest, 'id'>): Promise<Uint8Array> {
+  async call(request: Omit<BatchRequest, 'id'>, signal?: AbortSignal): Promise<Uint8Array> {
     const id = ++this.#lastId;
     const response = Promise.withResolvers<Uint8Array>();
     this.#waiting.set(id, response);
     this.#unwritten.set(id, { id, ...request });
     if (!this.#isWriting) this.#write();
-    const timer = setTimeout(() => {
-      const details = `Deadline exceeded after ${request.timeoutMs / 1000}s`;
-      response.reject(new RpcError(StatusCode.DEADLINE_EXCEEDED, details));
+    const giveUp = (code: StatusCode, details: string) => {
+      response.reject(new RpcError(code, details));
       if (this.#unwritten.has(id)) return;
       this.#expired.push(id);
       if (!this.#isWriting) this.#write();
-    }, request.timeoutMs);
+    };
+    const timer = setTimeout(() => giveUp(StatusCode.DEADLINE_EXCEEDED, TIMED_OUT), request.timeoutMs);
+    const cancel = () => giveUp(StatusCode.CANCELLED, 'Cancelled on client');
+    signal?.addEventListener('abort', cancel);
     try {
       return await response.promise;
     } finally {
       clearTimeout(timer);
+      signal?.removeEventListener('abort', cancel);
       this.#waiting.delete(id);
       this.#unwritten.delete(id);
       if (this.#isClosed) this.close();

@@ -79,13 +79,13 @@ export class Channel {
     options: UnaryOptions & { readonly metadata: Metadata },
   ): Promise<Res> {
     const { metadata, timeoutMs, signal } = options;
-    const batches = isTuned && signal === undefined ? this.#connection?.batches() : undefined;
+    const batches = isTuned && signal?.aborted !== true ? this.#connection?.batches() : undefined;
     if (batches === undefined || timeoutMs === undefined) return this.unary(service, rpc, request, options);
     const { path, requestSerialize, responseDeserialize } = must(service[rpc], rpc);
     const message = requestSerialize(request);
     const size = Object.values(metadata).reduce((bytes, value) => bytes + value.length, message.length);
     if (size > BATCHED_BYTES_MAX) return this.unary(service, rpc, request, options);
-    const response = await batches.call({ path, message, metadata, timeoutMs: Math.ceil(timeoutMs) });
+    const response = await batches.call({ path, message, metadata, timeoutMs: Math.ceil(timeoutMs) }, signal);
     return responseDeserialize(response) as Res;
   }
 

@@ -1,7 +1,7 @@
 import { type Call, type Client, connectivityState, type ServiceError } from '@grpc/grpc-js';
 import { BatchStream } from './batch-stream.ts';
 import { type ChannelOptions, grpcJsClient } from './grpc-js-client.ts';
-import { REFUSED, RpcError, rpcErrorFrom, StatusCode, UnsentError } from './status.ts';
+import { inPlainWords, REFUSED, RpcError, rpcErrorFrom, StatusCode, UnsentError } from './status.ts';
 
 const CONNECT_TIMEOUT_MS = 20_000;
 /**
@@ -76,7 +76,7 @@ export class Connection {
     const isUnsent = this.#hasConnected
       ? code === StatusCode.UNAVAILABLE && (details === REFUSED || details === CLOSED)
       : code === StatusCode.DEADLINE_EXCEEDED;
-    return new (isUnsent ? UnsentError : RpcError)(code, details);
+    return new (isUnsent ? UnsentError : RpcError)(code, inPlainWords(details));
   }
 
   /** Closes the connection. Calls that were already sent keep running until they finish. */

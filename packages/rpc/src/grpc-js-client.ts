@@ -23,7 +23,7 @@ export interface ChannelOptions {
 }
 
 const KEEPALIVE_TIME_MS = 10_000;
-const KEEPALIVE_TIMEOUT_MS = 5000;
+const KEEPALIVE_TIMEOUT_MS = 10_000;
 /** The flow-control window size. With HTTP/2's default of 64 KiB, a large response would take one round trip per 64 KiB. */
 const WINDOW_BYTES = 8 * 1024 * 1024;
 const SCHEME = 'kubelab';

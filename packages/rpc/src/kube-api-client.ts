@@ -16,6 +16,7 @@ export interface KubeApiCallOptions {
   /** `Bearer …`, for callers without a client certificate. */
   readonly authorization?: string | undefined;
   readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface KubeApiClient {
@@ -33,10 +34,11 @@ export function kubeApiClient(url: string, options: ChannelOptions = {}): KubeAp
   const channel = new Channel(url, options);
   return {
     url,
-    call: (request, { authorization, timeoutMs } = {}) =>
+    call: (request, { authorization, timeoutMs, signal } = {}) =>
       channel[request.verb === 'list' ? 'unary' : 'batched'](service, 'Call', request, {
         metadata: metadataOf(authorization),
         timeoutMs,
+        signal,
       }),
     watch: ({ authorization } = {}) =>
       channel.bidi(service, 'Watch', { metadata: metadataOf(authorization) }),

@@ -73,3 +73,11 @@ export function goStatusText({ code, details }: RpcError): string {
   );
   return `rpc error: code = ${name.replace('Cancelled', 'Canceled')} desc = ${details}`;
 }
+
+/** Rewords the failures that grpc-js describes with its own internals, because users read these messages. */
+export function inPlainWords(details: string): string {
+  if (details === 'Connection dropped') return 'the connection was lost';
+  return /^Deadline exceeded after [\d.]+s/.test(details) ? TIMED_OUT : details;
+}
+
+export const TIMED_OUT = 'context deadline exceeded';

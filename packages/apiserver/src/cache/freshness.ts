@@ -1,6 +1,7 @@
 import type { WatchCache } from './watch-cache.ts';
 
-const CATCH_UP_TIMEOUT_MS = 3000;
+/** As long as a call to etcd may take, because a read that waits here has no other way to get an answer. */
+const CATCH_UP_TIMEOUT_MS = 10_000;
 
 /** Thrown if the cache is not synced or does not catch up with etcd in time. */
 export class NotFreshError extends Error {

@@ -6,6 +6,7 @@ import {
   logFailure,
   type Logger,
   SharedStateError,
+  setAwakeTimer,
   type Timer,
 } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
@@ -192,7 +193,7 @@ export class WatchCache {
   waitFor(revision: number, timeoutMs: number): Promise<boolean> {
     if (this.#synced && this.#revision >= revision) return Promise.resolve(true);
     return new Promise((resolve) => {
-      const timer = this.#clock.setTimer(timeoutMs, () => waiter.resolve(false));
+      const timer = setAwakeTimer(this.#clock, timeoutMs, () => waiter.resolve(false));
       const waiter: RevisionWaiter = {
         revision,
         resolve: (reached) => {

@@ -1,4 +1,4 @@
-import { type Clock, type Logger, must } from '@kubelab/component-base';
+import { type Clock, type Logger, must, setAwakeTimer, type Timer } from '@kubelab/component-base';
 import { Channel, type Metadata } from '../channel.ts';
 import { isRpcError, RpcError, StatusCode } from '../status.ts';
 import type { ClientTls } from '../tls.ts';
@@ -40,8 +40,9 @@ const SUSPECT_MS = 1500;
 const CONNECT_ATTEMPT_MS = 2000;
 const BACKOFF_MIN_MS = 25;
 const BACKOFF_MAX_MS = 400;
-// etcd drops connections that ping more often than every 5 s.
-const KEEPALIVE = { keepaliveTimeMs: 5_500, keepaliveTimeoutMs: 2_000 };
+// etcd drops connections that ping more often than every 5 s. The timeout is long, because dropping a
+// connection fails the writes on it. New calls leave a hung member much earlier, after `SUSPECT_MS`.
+const KEEPALIVE = { keepaliveTimeMs: 5_500, keepaliveTimeoutMs: 10_000 };
 
 /** The endpoints of one cluster. Calls use the current endpoint, and move on to the next one when it fails. */
 export class Endpoints {
@@ -51,6 +52,8 @@ export class Endpoints {
   readonly #clock: Clock;
   readonly #requestTimeoutMs: number;
   readonly #batchesWrites: boolean;
+  /** The number of calls that each member has answered successfully. */
+  readonly #answers = new Map<Channel, number>();
   #current = 0;
   #closed = false;
   readonly #suspectListeners = new Set<(channel: Channel) => void>();
@@ -95,6 +98,19 @@ export class Endpoints {
   onSuspect(listener: (channel: Channel) => void): () => void {
     this.#suspectListeners.add(listener);
     return () => this.#suspectListeners.delete(listener);
+  }
+
+  /** Suspects the member once it has been silent for `SUSPECT_MS`. A member that answers other calls is only slow. */
+  #watchForSilence(channel: Channel): Timer {
+    const wait = (): Timer => {
+      const before = this.#answers.get(channel);
+      return setAwakeTimer(this.#clock, SUSPECT_MS, () => {
+        if (this.#answers.get(channel) === before) this.#suspect(channel);
+        else timer = wait();
+      });
+    };
+    let timer = wait();
+    return { cancel: () => timer.cancel() };
   }
 
   #suspect(channel: Channel): void {
@@ -145,9 +161,13 @@ export class Endpoints {
       const channel = this.current;
       const leftMs = untilMs - this.#clock.monotonic();
       const timeoutMs = Math.max(1, Math.min(leftMs, attemptTimeoutMs(kind, channel, attempt)));
-      const suspectTimer = this.#clock.setTimer(SUSPECT_MS, () => this.#suspect(channel));
+      const suspectTimer = this.#watchForSilence(channel);
       try {
-        return await this.asUser(channel, REQUIRE_LEADER, (metadata) => ask(channel, timeoutMs, metadata));
+        const answer = await this.asUser(channel, REQUIRE_LEADER, (metadata) =>
+          ask(channel, timeoutMs, metadata),
+        );
+        this.#answers.set(channel, (this.#answers.get(channel) ?? 0) + 1);
+        return answer;
       } catch (error) {
         // If the caller did not cancel the call, a CANCELLED status means that the server was shut down during the call.
         const isCutOff = isRpcError(error, 'CANCELLED') && options.signal?.aborted !== true;
