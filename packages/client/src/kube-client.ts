@@ -165,6 +165,7 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
         { servers, clock, log: deps.log, transportTo: unlessClosed },
         { verb, path, query, contentType, body, trace },
         options.timeoutMs ?? CALL_TIMEOUT_MS,
+        options.timeoutMs === undefined,
       );
     const origin = verb === 'get' || verb === 'list' || UNTRACED.test(path) ? undefined : Origin.current();
     const waitMs = path.startsWith('/apis/coordination.') ? 0 : (reserveToken?.() ?? 0);

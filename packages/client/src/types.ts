@@ -44,7 +44,7 @@ export interface WriteOptions {
   /** `status`, `scale`, `binding`, `eviction`, `token`, … */
   readonly subresource?: string | undefined;
   readonly dryRun?: boolean | undefined;
-  /** Default: 10 s. */
+  /** By default, the client waits for as long as the API server works on the request. */
   readonly timeoutMs?: number | undefined;
   /** The field manager for the write. The default is the client itself. */
   readonly fieldManager?: string | undefined;

@@ -51,6 +51,32 @@ function setUp(scripts: Record<string, Answer[]>) {
   return { clock, call, asked, servers };
 }
 
+test('CLIENT-4 a write waits for a server that answers health checks, but not for a silent one', async () => {
+  for (const isAlive of [true, false]) {
+    const clock = new FakeClock();
+    const servers = new Servers(['a'], clock, seededRandom(1));
+    let isCancelled = false;
+    const transportTo = async () => ({
+      async call({ path }: CallRequest, _timeoutMs: number, signal?: AbortSignal) {
+        signal?.addEventListener('abort', () => (isCancelled = true));
+        if (path !== '/livez' || !isAlive) await clock.sleep(33_000);
+        return ok;
+      },
+      watch: () => assert.fail(),
+      close: () => undefined,
+    });
+    const request = { verb: 'create', path: '/p', query: '', contentType: '', body: ok.body } as const;
+    const outcome = callServers({ servers, clock, transportTo }, request, 10_000, true).then(
+      ({ code }) => [code, clock.monotonic()],
+      (error: Error) => [error.message, clock.monotonic()],
+    );
+    const startMs = clock.monotonic();
+    await clock.advance(40_000);
+    assert.deepEqual(await outcome, isAlive ? [200, startMs + 33_000] : ['a: timed out', startMs + 10_000]);
+    assert.equal(isCancelled, !isAlive);
+  }
+});
+
 const cases: [
   string,
   KubeVerb,

@@ -1,6 +1,7 @@
 import { type ApiError, apiErrorFrom, type Status } from '@kubelab/api';
 import type { Clock, Logger } from '@kubelab/component-base';
 import type { CallRequest } from '@kubelab/rpc/kube-api';
+import { awaitWrite, SilenceError } from './await-write.ts';
 import type { Server, Servers } from './servers.ts';
 import { textOf, type Transport, TransportError, type TransportResponse } from './transport.ts';
 
@@ -17,11 +18,14 @@ const RETRY_AFTER_MAX_MS = 5_000;
  * Makes one API call, trying the servers in turn until `timeoutMs` expires. Reads are retried on the next server after any connection
  * failure. Writes are only retried if the request was definitely not sent, or if the server responded with 429 or 503 and Retry-After
  * (CLIENT-1). Throws `ApiError` for an error response, and `TransportError` if there was no response.
+ *
+ * A write that `isPatient` may take longer than `timeoutMs` once it is sent: see `awaitWrite`.
  */
 export async function callServers(
   deps: CallDeps,
   request: CallRequest,
   timeoutMs: number,
+  isPatient = false,
 ): Promise<TransportResponse> {
   const { servers, clock } = deps;
   const isRead = request.verb === 'get' || request.verb === 'list';
@@ -39,7 +43,10 @@ export async function callServers(
     try {
       // Give a read only half of the remaining time, so that another server can be tried if this one hangs.
       const attemptMs = isRead && servers.count > 1 ? leftMs / 2 : leftMs;
-      const response = await (await deps.transportTo(server)).call(request, attemptMs);
+      const transport = await deps.transportTo(server);
+      const response = await (isPatient && !isRead
+        ? awaitWrite(request, { server, transport, clock })
+        : transport.call(request, attemptMs));
       servers.heard(server);
       if (response.code < 400) return response;
       const refusal = refusalOf(response.code, response.body);
@@ -58,7 +65,7 @@ export async function callServers(
         deps.log?.warn('failed to reach the API server', { err: error.message });
       // After a timeout, only mark the server as failed if it has been completely silent since this request started.
       const isSilent = server.heardAtMs < startMs;
-      if (!error.timedOut || isSilent) servers.failed(server, error, since);
+      if (!error.timedOut || isSilent || error instanceof SilenceError) servers.failed(server, error, since);
       if (error.maybeSent && !isRead) throw error;
       lastError = error;
     }

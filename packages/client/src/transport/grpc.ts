@@ -32,9 +32,9 @@ export function grpcTransport(
   let stream: WatchStream | undefined;
 
   return {
-    async call(request, timeoutMs) {
+    async call(request, timeoutMs, signal) {
       try {
-        return await client.call(request, { authorization: await authorizationNow(), timeoutMs });
+        return await client.call(request, { authorization: await authorizationNow(), timeoutMs, signal });
       } catch (error) {
         throw lossOf(server, error);
       }

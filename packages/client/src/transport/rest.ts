@@ -53,10 +53,16 @@ export function restTransport(server: string, config: ClientConfig): Transport {
 
   return { call, watch, close: () => agent.destroy() };
 
-  async function call(request: CallRequest, timeoutMs: number): Promise<TransportResponse> {
+  async function call(
+    request: CallRequest,
+    timeoutMs: number,
+    signal?: AbortSignal,
+  ): Promise<TransportResponse> {
     const token = await tokenNow();
     const exchange = send(METHOD_OF_VERB[request.verb], request.path, { ...request, token });
-    const timer = setTimeout(() => exchange.giveUp('timed out', true), timeoutMs);
+    const giveUp = () => exchange.giveUp('timed out', true);
+    const timer = setTimeout(giveUp, timeoutMs);
+    signal?.addEventListener('abort', giveUp);
     try {
       const response = await exchange.response;
       const body = await exchange.read(response);

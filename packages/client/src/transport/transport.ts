@@ -7,7 +7,7 @@ import type { CallRequest, CallResponse } from '@kubelab/rpc/kube-api';
  */
 export interface Transport {
   /** Resolves with the server's response, including errors. Throws `TransportError` if there was none. */
-  call(request: CallRequest, timeoutMs: number): Promise<TransportResponse>;
+  call(request: CallRequest, timeoutMs: number, signal?: AbortSignal): Promise<TransportResponse>;
   /**
    * Yields the frames of one watch. The iteration ends normally when the server ends the watch or `signal` is aborted. Throws `ApiError` if
    * the server rejects the watch, and `TransportError` if the connection is lost.
