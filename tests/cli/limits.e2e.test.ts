@@ -177,8 +177,8 @@ suite('input that exceeds a limit is rejected', () => {
     assert.match(await create('configmaps', { metadata: { ...metadata, annotations } }), /^422 .*262144/);
   });
 
-  test('the API server limits HTTP/2 to 250 concurrent streams, and rejects too many or too long headers', async (t) => {
-    assert.equal(session.remoteSettings.maxConcurrentStreams, 250);
+  test('the API server limits HTTP/2 to 10,000 concurrent streams, and rejects too many or too long headers', async (t) => {
+    assert.equal(session.remoteSettings.maxConcurrentStreams, 10_000);
     for (const headers of [{ 'x-many': times(10_001, String) }, { 'x-long': '~'.repeat(70_000) }]) {
       const own = open().on('error', () => undefined);
       t.after(() => own.destroy());

@@ -54,14 +54,16 @@ const OWN_FLAGS = {
     description:
       'a folder with apiserver.crt and apiserver.key, used if --tls-cert-file is not given; they are created if both are missing',
   },
+  // Upstream has 600 seats, for many cores. One thread interleaves all running requests, so with that many
+  // nothing would queue, and a heartbeat would be as slow as the flood around it.
   'max-requests-inflight': {
     type: 'number',
-    default: 400,
+    default: 80,
     description: 'with --max-mutating-requests-inflight, the number of seats that all priority levels share',
   },
   'max-mutating-requests-inflight': {
     type: 'number',
-    default: 200,
+    default: 40,
     description: 'additional seats, added to --max-requests-inflight',
   },
   'min-request-timeout': {

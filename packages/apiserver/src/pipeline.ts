@@ -33,6 +33,7 @@ import { outcomeAs } from './objects/views.ts';
 import type { Call } from './registry/call.ts';
 import type { Handler } from './registry/dispatch.ts';
 import type { ApiRequest, ApiResponse, BodyResponse, Outcome } from './request/messages.ts';
+import { TimeLimit } from './request/time-limit.ts';
 import { errorBody } from './respond/body.ts';
 import { respond } from './respond/outcome.ts';
 import { prettyIfWanted } from './respond/pretty.ts';
@@ -75,6 +76,7 @@ interface Trace {
   readonly receivedMs: number;
   /** The time at which the request was received, on the monotonic clock. */
   readonly startMs: number;
+  readonly timeLimit: TimeLimit;
   record?: AuditRecord | undefined;
   headers?: Readonly<Record<string, string>>;
 }
@@ -117,7 +119,7 @@ export class Pipeline {
       const info = infoOf(request);
       const { user, access } = await this.#identify(request, info, trace);
       await this.#authorize(access, trace.record);
-      const call = await this.#call(request, info, user, new Set(), trace.record?.annotations);
+      const call = await this.#call(request, info, user, new Set(), trace);
       await this.#deps.admitConnection(call);
       await connect(call);
     });
@@ -157,11 +159,12 @@ export class Pipeline {
   ): Promise<ApiResponse> {
     // #region request
     const { user, access } = await this.#identify(request, info, trace, warnings); // or 401 Unauthorized
-    const seat = await this.#deps.limiter.enter(info, user); // or 429 Too Many Requests
+    const seat = await this.#deps.limiter.enter(info, user, trace.timeLimit); // or 429 Too Many Requests
     trace.headers = seat.headers;
     try {
       await this.#authorize(access, trace.record); // or 403 Forbidden
-      return await this.#serve(request, { info, user }, warnings, trace);
+      const serve = () => this.#serve(request, { info, user }, warnings, trace);
+      return await (isLongRunning(info) ? serve() : trace.timeLimit.run(info, serve)); // or 504 Timeout
     } finally {
       seat.leave();
     }
@@ -172,13 +175,14 @@ export class Pipeline {
     request: ApiRequest,
     { info, user }: Admitted,
     warnings: Set<string>,
-    { record, receivedMs, startMs }: Trace,
+    trace: Trace,
   ): Promise<ApiResponse> {
+    const { record, receivedMs, startMs } = trace;
     const { aggregator, nonResource, dispatch, clock, ring } = this.#deps;
     const relayed = await aggregator.relay(request, info.path, user);
     if (relayed !== undefined) return relayed;
     if (!info.isResource) return yamlIfWanted(request, await nonResource(request, info, user));
-    const call = await this.#call(record?.observed ?? request, info, user, warnings, record?.annotations);
+    const call = await this.#call(record?.observed ?? request, info, user, warnings, trace);
     const output = outputFor(call);
     if (ring !== undefined && isTraced(info, call.resource, request))
       call.tracer = new RequestTracer(ring, clock, { request, info, user, receivedMs, startMs });
@@ -234,8 +238,9 @@ export class Pipeline {
     info: RequestInfo,
     user: User,
     warnings: Set<string>,
-    annotations = new Map<string, string>(),
+    { record, timeLimit }: Trace,
   ): Promise<Call> {
+    const annotations = record?.annotations ?? new Map<string, string>();
     const resource = await this.#deps.served.findFresh(info.group, info.version, info.resource);
     if (resource === undefined) {
       const hint = removedVersionHint(info);
@@ -262,6 +267,7 @@ export class Pipeline {
       query: request.query,
       warnings,
       annotations,
+      timeLimit,
       mayAlso,
       tracer: undefined,
     };
@@ -292,11 +298,16 @@ export class Pipeline {
     return { ...prettyIfWanted(request, response), headers };
   }
 
-  #traceOf({ headers }: ApiRequest): Trace {
+  #traceOf(request: ApiRequest): Trace {
     const { clock, random } = this.#deps;
-    const given = headers['audit-id'];
+    const given = request.headers['audit-id'];
     const auditId = given !== undefined && /^[\w-]{1,64}$/.test(given) ? given : random.uuid();
-    return { auditId, receivedMs: clock.now(), startMs: clock.monotonic() };
+    return {
+      auditId,
+      receivedMs: clock.now(),
+      startMs: clock.monotonic(),
+      timeLimit: new TimeLimit(request, clock),
+    };
   }
 }
 

@@ -9,6 +9,7 @@ import {
 import type { ServedResource } from '@kubelab/api/server';
 import type { User } from '../core/user.ts';
 import type { Amendment } from '../objects/objects.ts';
+import type { TimeLimit } from '../request/time-limit.ts';
 import type { RequestTracer } from '../trace/request-tracer.ts';
 import { Round } from './round.ts';
 
@@ -35,6 +36,7 @@ export interface Attributes {
   /** Nothing is stored in a dry run, so plugins must not have lasting effects either. */
   readonly isDryRun: boolean;
   readonly user: User;
+  readonly timeLimit: TimeLimit;
   readonly warn: (text: string) => void;
   /** Adds an annotation to the request's audit event. */
   readonly annotate: (key: string, value: string) => void;
@@ -100,6 +102,8 @@ export class Admission {
       const pending = plugin.validate?.(attributes);
       if (pending instanceof Promise) await pending;
     }
+    // Validation is the last step before a write, and webhooks can make it long.
+    attributes.timeLimit.check();
   }
 
   /** Returns the extra changes to store in the write's transaction. Only the ResourceQuota plugin produces any. */

@@ -38,7 +38,8 @@ const READING = new Set(['get', 'list', 'head', 'options']);
  */
 const BYTES_PER_SEAT = 100_000;
 const LIST_SEATS_MAX = 10;
-const WAIT_MAX_MS = 15_000;
+/** As in upstream, a request may spend this fraction of its time limit in a queue. */
+const WAIT_SHARE = 0.25;
 const NO_SEAT: Seat = { headers: {}, leave: () => undefined };
 
 /**
@@ -72,7 +73,7 @@ export class FlowController {
    * Returns a seat (a concurrency slot) immediately if one is free. Otherwise returns a promise that resolves when the request gets a seat.
    * Throws a 429 error if the request is rejected.
    */
-  enter(info: RequestInfo, user: User): Seat | Promise<Seat> {
+  enter(info: RequestInfo, user: User, { totalMs } = { totalMs: 60_000 }): Seat | Promise<Seat> {
     if (isLongRunning(info)) return NO_SEAT;
     this.#refresh();
     const schema = schemaFor(this.#schemas, user, info);
@@ -92,7 +93,7 @@ export class FlowController {
     const request = { level, schema, record };
     if (level.isExempt || (level.waitingCount === 0 && this.#hasRoom(level, record.width)))
       return this.#seat(info, request);
-    return this.#wait(request);
+    return this.#wait(request, totalMs * WAIT_SHARE);
   }
 
   /** Returns the given count for each priority level, keyed by metric label. */
@@ -147,7 +148,7 @@ export class FlowController {
     };
   }
 
-  #wait(request: Entering): Promise<Seat> {
+  #wait(request: Entering, waitMaxMs: number): Promise<Seat> {
     const { level, record } = request;
     return new Promise((resolve, reject) => {
       const give = () => {
@@ -160,7 +161,7 @@ export class FlowController {
         this.#rejected.set(labels, (this.#rejected.get(labels) ?? 0) + 1);
         reject(errors.tooManyRequests('Too many requests, please try again later.', 1));
       };
-      const timer = this.#options.clock.setTimer(WAIT_MAX_MS, () => {
+      const timer = this.#options.clock.setTimer(waitMaxMs, () => {
         takeOut?.();
         level.totals.timedOut++;
         refuse('time-out');

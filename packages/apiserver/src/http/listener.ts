@@ -38,7 +38,11 @@ type AnyRequest = IncomingMessage | Http2ServerRequest;
 const GONE = new Error('the client has disconnected');
 
 const REQUEST_TIMEOUT_MS = 60_000;
-const CONCURRENT_STREAMS_MAX = 250;
+/**
+ * High enough that clients do not reach it, and priority and fairness limits them instead. Node counts a
+ * closed stream a little longer than the client does, so it resets streams of a client that is at the limit.
+ */
+const CONCURRENT_STREAMS_MAX = 10_000;
 /**
  * The maximum amount of unsent data on one connection, beyond which new streams are refused. It must be enough for several concurrent lists
  * of ten thousand pods.

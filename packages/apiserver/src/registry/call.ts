@@ -2,6 +2,7 @@ import type { ServedResource, ServedSubresource } from '@kubelab/api/server';
 import type { RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
 import type { ApiRequest } from '../request/messages.ts';
+import type { TimeLimit } from '../request/time-limit.ts';
 import type { RequestTracer } from '../trace/request-tracer.ts';
 
 /** One authorized request for a resource. */
@@ -17,6 +18,7 @@ export interface Call {
   readonly warnings: Set<string>;
   /** The annotations of the request's audit event. Admission plugins may add more. */
   readonly annotations: Map<string, string>;
+  readonly timeLimit: TimeLimit;
   /** Records each write of the request, if tracing is enabled. */
   tracer?: RequestTracer | undefined;
   /** Throws 403 unless the user may also use this verb on the same object. */

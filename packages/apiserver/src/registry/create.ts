@@ -206,6 +206,7 @@ export function attributesOf(
     query: call.query,
     user: call.user,
     tracer: call.tracer,
+    timeLimit: call.timeLimit,
     isDryRun: isDryRun(call.query.getAll('dryRun')),
     options: () => requestOptions(call, operation),
     warn: (text) => void call.warnings.add(text),

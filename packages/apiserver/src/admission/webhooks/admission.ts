@@ -17,7 +17,6 @@ import type { RejectionCause, AdmissionMetrics } from '../metrics.ts';
 import { CallError, callWebhook, Denial } from './call.ts';
 import { type Hook, hooksOf, matchingView } from './hook.ts';
 import { takeBackManagedFields, wholeObject } from './managed-fields.ts';
-import { timeLeftMs } from './time-left.ts';
 
 export interface WebhookDeps extends MatchingDeps {
   readonly authorizer: Authorizer;
@@ -147,7 +146,7 @@ async function runHook(
     metrics.failedOpen(webhook.name, type);
     const key = `failed-open.${type === 'admit' ? 'mutation' : 'validating'}.webhook.admission.k8s.io`;
     attributes.annotate(`${key}/${place}`, webhook.name);
-    timeLeftMs(attributes, clock);
+    attributes.timeLimit.check();
   }
 }
 

@@ -1,13 +1,12 @@
 import { type ApiError, apiErrorFrom, errors, qualifiedNameErrors, type Status } from '@kubelab/api';
 import { parseExactJson } from '@kubelab/api/server';
-import { type Clock, errorMessage, type Random } from '@kubelab/component-base';
+import { errorMessage, type Random } from '@kubelab/component-base';
 import type { Attributes } from '../../contracts/admission.ts';
 import type { WebhookCredentials } from '../../outbound/credentials.ts';
 import { ResponseError } from '../../outbound/response-error.ts';
 import type { WebhookClient } from '../../outbound/webhook-client.ts';
 import type { AnyWebhook } from './hook.ts';
 import { decodingProblem, reviewOf, reviewVersion, verified } from './review.ts';
-import { timeLeftMs } from './time-left.ts';
 
 const TIMEOUT_SECONDS = 10;
 const CODE_MAX = 999;
@@ -43,7 +42,6 @@ export async function callWebhook(
     readonly webhooks: WebhookClient;
     readonly credentials?: WebhookCredentials | undefined;
     readonly random: Random;
-    readonly clock: Clock;
     readonly isMutating: boolean;
   },
 ): Promise<readonly unknown[]> {
@@ -56,7 +54,7 @@ export async function callWebhook(
     throw new CallError(name, `could not create admission objects: ${why}`, 400);
   }
   const ownMs = (webhook.timeoutSeconds ?? TIMEOUT_SECONDS) * 1000;
-  const timeoutMs = Math.min(ownMs, timeLeftMs(attributes, deps.clock));
+  const timeoutMs = Math.min(ownMs, attributes.timeLimit.leftMs());
   const uid = deps.random.uuid();
   let answer: unknown;
   try {

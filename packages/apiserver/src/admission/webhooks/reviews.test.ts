@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
+import { realClock } from '@kubelab/component-base';
 import { fileWith } from '../../testing/files.ts';
 import { Harness } from '../../testing/harness.ts';
 import { patch, type Respond, WebhookServer } from '../../testing/webhook-server.ts';
@@ -21,11 +22,15 @@ suite('webhook requests and responses', () => {
   let api: Harness;
   let hooks: WebhookServer;
   let folder: string;
+  let aheadMs = 0;
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'kubelab-webhooks-'));
     const flags = { 'audit-policy-file': fileWith(POLICY), 'audit-log-path': join(folder, 'audit.log') };
     hooks = await WebhookServer.start();
-    api = await Harness.start({ flags });
+    api = await Harness.start({
+      flags,
+      clock: { ...realClock, monotonic: () => realClock.monotonic() + aheadMs },
+    });
     await api.namespace('shop');
   });
   after(async () => {
@@ -235,6 +240,31 @@ suite('webhook requests and responses', () => {
       );
       assert.equal(hooks.seen.length, 1);
     });
+  });
+
+  test('TIME-1 a write has 34 seconds, and is not stored after that or after its client has gone', async () => {
+    const allowLater =
+      (meanwhile: () => void): Respond =>
+      () => {
+        meanwhile();
+        return { allowed: true };
+      };
+    const rules = [
+      { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] },
+    ];
+    const gone = new AbortController();
+    const cases = [
+      ['overdue', () => void (aheadMs += 35_000), undefined],
+      ['abandoned', () => gone.abort(), gone.signal],
+    ] as const;
+    for (const [name, meanwhile, signal] of cases)
+      await having('validating', [webhook('slow', { rules })], allowLater(meanwhile), async () => {
+        const path = '/api/v1/namespaces/default/configmaps';
+        const response = await api.raw(`POST ${path}`, { body: { metadata: { name } } }, signal);
+        assert.equal(response.code, 504);
+        assert.equal(hooks.seen.length, 1);
+        assert.equal((await api.ask(`GET ${path}/${name}`)).code, 404);
+      });
   });
 
   test('an invalid response is reported with its reason, and the metrics record the error type', async () => {
