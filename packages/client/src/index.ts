@@ -4,6 +4,7 @@ export { Expectations } from './controller/expectations.ts';
 export { WorkQueue, type WorkQueueOptions } from './controller/work-queue.ts';
 export { createEventRecorder, type EventRecorderOptions } from './events/recorder.ts';
 export { createInformerFactory } from './informer/factory.ts';
+export { indexByLabels, indexBySelector } from './informer/label-indexes.ts';
 export { Reflector, type ReflectorStore } from './informer/reflector.ts';
 export { type ClientGroup, createClient, createClientGroup } from './kube-client.ts';
 export { parseConfig, readConfigFile } from './config-file.ts';

@@ -43,6 +43,13 @@ export class LabelMatcher {
     return !this.#nothing && this.requirements.length === 0;
   }
 
+  /** The labels that every matching object has, as `key=value`. An index can look these up. */
+  get exactLabels(): string[] {
+    return this.requirements
+      .filter(({ operator, values }) => values.length === 1 && ['=', '==', 'in'].includes(operator))
+      .map(({ key, values }) => `${key}=${values[0]}`);
+  }
+
   toString(): string {
     const sorted = [...this.requirements].sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
     return sorted.map(requirementText).join(',');
