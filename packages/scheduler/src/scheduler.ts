@@ -43,7 +43,7 @@ import { GANG, gangStateOf, groupKeyOf } from './core/gang.ts';
 import type { NodeInfo } from './core/node-info.ts';
 import type { AnyPod, PodInfo } from './core/pod-info.ts';
 import { placeGang } from './core/place-gang.ts';
-import { planPreemption } from './core/preemption.ts';
+import { type NoPreemption, planPreemption } from './core/preemption.ts';
 import { type QueuedPod, SchedulingQueue } from './core/queue.ts';
 import {
   type Diagnosis,
@@ -64,7 +64,7 @@ import { askExtenders, type Extender } from './shell/extender.ts';
 import { defaultBinder } from './shell/bind.ts';
 import { volumePreBind } from './shell/bind-volumes.ts';
 import { clusterObjects } from './shell/cluster-objects.ts';
-import { watchCluster } from './shell/events.ts';
+import { type EventDetails, watchCluster } from './shell/events.ts';
 import { patchPodStatus } from './shell/pod-status.ts';
 import { evictVictims } from './shell/preempt.ts';
 import type { AttemptResult, SchedulerMetrics } from './shell/prometheus-metrics.ts';
@@ -144,8 +144,8 @@ export class Scheduler {
       this.#changeCount++;
       this.#wakeUp?.();
     };
-    const happened = (event: ClusterEvent) => {
-      this.#queue.moveOn(event, clock.monotonic());
+    const happened = (event: ClusterEvent, details: EventDetails = {}) => {
+      this.#queue.moveOn(event, clock.monotonic(), (plugin, pod) => this.#mayAccept(plugin, pod, details));
       wake();
     };
     const parts = PARTS.map((part) => part.start(deps, happened, options));
@@ -172,7 +172,6 @@ export class Scheduler {
       nominator: this.#nominator,
       isOurs: (name) => this.#profiles.has(name || DEFAULT_SCHEDULER_NAME),
       nowMs: () => clock.monotonic(),
-      mayAccept: (plugin, pod, nodeName) => this.#mayAccept(plugin, pod, nodeName),
       happened,
       wake,
       onWaiting: (pod) => this.#causes.set(pod, currentCauses()),
@@ -391,12 +390,14 @@ export class Scheduler {
   }
 
   /**
-   * Reports whether the plugin may now accept the pod on a node that has changed, possibly after preemption. A plugin with `isNodeLocal`
-   * is run again to find out. Other plugins are assumed to accept the pod.
+   * Reports whether the plugin may accept the pod after an event, possibly with preemption. The plugin's
+   * hints are asked first. A plugin with `isNodeLocal` is then run again on the node that has changed.
    */
-  #mayAccept(plugin: string, info: PodInfo, nodeName: string): boolean {
+  #mayAccept(plugin: string, info: PodInfo, { nodeName = '', change, claim }: EventDetails): boolean {
     const profile = this.#profileOf(info.pod);
     const rule = profile?.filters.find(({ name }) => name === plugin);
+    if (change && rule?.hints?.assignedPod?.(info, change, this.#objects) === false) return false;
+    if (claim && rule?.hints?.claim?.(info, claim) === false) return false;
     const node = this.#cache.node(nodeName);
     if (rule?.isNodeLocal !== true || node === undefined) return true;
     const check = rule.filter(info, { nodes: [node], objects: this.#objects });
@@ -472,6 +473,8 @@ export class Scheduler {
     const claims = this.#objects.devices?.deallocateFor(info.pod);
     const preemption =
       profile.canPreempt && diagnosis.nodeCount > 0 ? this.#preempt(queued, profile, diagnosis) : undefined;
+    // A change that satisfies one of these plugins may make preemption possible.
+    for (const plugin of preemption?.rejectedBy ?? []) rejectedBy.add(plugin);
     const obstacle = obstacleOf(
       diagnosis,
       new Set(profile.filters.map(({ name }) => name)),
@@ -493,7 +496,7 @@ export class Scheduler {
     queued: QueuedPod,
     profile: Profile,
     diagnosis: Diagnosis,
-  ): { readonly nodeName?: string | undefined; readonly message?: string; readonly isIneligible?: boolean } {
+  ): Partial<Omit<NoPreemption, 'nodeName'>> & { readonly nodeName?: string | undefined } {
     const { info } = queued;
     const { client, log } = this.#deps;
     const cluster = this.#cluster();

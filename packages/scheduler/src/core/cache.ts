@@ -10,7 +10,7 @@ import { assertShared } from '@kubelab/component-base';
 import { type AnyNode, NodeInfo } from './node-info.ts';
 import { type AnyPod, type PodInfo, podInfoOf } from './pod-info.ts';
 
-interface Placed {
+export interface Placed {
   readonly info: PodInfo;
   readonly nodeName: string;
   readonly isAssumed: boolean;
@@ -36,6 +36,9 @@ export class SchedulerCache {
   hasPod(key: string): boolean {
     return this.#placed.has(key);
   }
+  placed(key: string): Placed | undefined {
+    return this.#placed.get(key);
+  }
   isAssumed(key: string): boolean {
     return this.#placed.get(key)?.isAssumed === true;
   }
@@ -55,9 +58,10 @@ export class SchedulerCache {
   }
 
   /** Records a pod that the watch reports as bound to a node, replacing the assumed pod if there is one. */
-  setPod(pod: AnyPod): void {
+  setPod(pod: AnyPod): PodInfo {
     const info = podInfoOf(pod);
     this.#place(info, pod.spec.nodeName ?? '', false);
+    return info;
   }
   removePod(key: string): void {
     const placed = this.#placed.get(key);

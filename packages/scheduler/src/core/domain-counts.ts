@@ -4,7 +4,7 @@
  * the changed nodes.
  */
 import type { NodeInfo } from './node-info.ts';
-import type { AnyPod } from './pod-info.ts';
+import type { AnyPod, PodInfo } from './pod-info.ts';
 import { countMatching, nodeCounter, type SpreadConstraint } from './topology-spread.ts';
 
 export interface DomainQuestion {
@@ -17,13 +17,18 @@ export interface DomainQuestion {
 /** One node's contribution to the sums; undefined if the node is skipped. */
 type Share = { readonly domain: string; readonly count: number } | undefined;
 
-function sharesFor({ pod, constraint, neededKeys }: DomainQuestion): (node: NodeInfo) => Share {
+/** Returns a function that computes a node's share, or the share of some of its pods. */
+export function sharesFor({
+  pod,
+  constraint,
+  neededKeys,
+}: DomainQuestion): (node: NodeInfo, pods?: readonly PodInfo[]) => Share {
   const isCounted = nodeCounter(pod, constraint);
-  return (node) => {
+  return (node, pods) => {
     const domain = node.labels[constraint.topologyKey];
     if (domain === undefined || !isCounted(node) || neededKeys.some((key) => node.labels[key] === undefined))
       return undefined;
-    return { domain, count: countMatching(node, pod.metadata.namespace, constraint.selector) };
+    return { domain, count: countMatching(pods ?? node.pods(), pod.metadata.namespace, constraint.selector) };
   };
 }
 
@@ -59,7 +64,7 @@ export function countByDomain(
   const tally = known.get(text);
   if (tally === undefined) {
     if (known.size === QUESTIONS_MAX) known.clear();
-    const shares = nodes.map(shareOf);
+    const shares = nodes.map((node) => shareOf(node));
     const sums = sumsOf(shares);
     tallies.set(nodes, known.set(text, { states: nodes.map(({ state }) => state), shares, sums }));
     return sums;

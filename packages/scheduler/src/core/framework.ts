@@ -36,7 +36,26 @@ export function unresolvable(reason: string): Rejection {
   return { reasons: [reason], isUnresolvable: true };
 }
 
-export type NodeFilter = (node: NodeInfo) => Rejection | undefined;
+/**
+ * Checks one node. During preemption, `node` is a copy without the pods in `removed`, while the cluster view
+ * that the filter was prepared with still has them.
+ */
+export type NodeFilter = (node: NodeInfo, removed?: readonly PodInfo[]) => Rejection | undefined;
+
+/** A change of a pod on a node. `before` is undefined if the pod was added, and `after` if it was deleted. */
+export interface PodChange {
+  readonly before?: PodInfo | undefined;
+  readonly after?: PodInfo | undefined;
+}
+
+/**
+ * Queueing hints narrow `wakesOn` down. Each reports whether a change may help a pod that the plugin has
+ * rejected. Without a hint, every such change requeues the pod.
+ */
+export interface QueueingHints {
+  assignedPod?(pod: PodInfo, change: PodChange, objects: ClusterObjects): boolean;
+  claim?(pod: PodInfo, claim: DeepReadonly<PersistentVolumeClaim>): boolean;
+}
 
 export interface Rule {
   readonly name: string;
@@ -56,11 +75,17 @@ export interface FilterPlugin extends Rule {
    * five-minute flush.
    */
   readonly wakesOn: readonly ClusterEvent[];
+  readonly hints?: QueueingHints;
   /**
    * True if the plugin's result for a node does not depend on other nodes or other cluster state. In that case, a change to a node does not
    * requeue a pod while the plugin still rejects that node. Upstream's queueing hints work the same way.
    */
   readonly isNodeLocal?: boolean;
+  /**
+   * True if `filter` does not read the cluster's pods, or its `NodeFilter` subtracts the `removed` ones.
+   * Preemption then calls `filter` once, instead of once for each possible victim. `isNodeLocal` implies this.
+   */
+  readonly isPreparedOnce?: boolean;
   /**
    * If the pod restricts itself to specific nodes by name, returns those names (upstream's PreFilterResult). Other nodes are ruled out
    * before any filter runs.
@@ -89,6 +114,7 @@ export const SCORE_MAX = 100;
 /** A change in the cluster: upstream's ClusterEvent. */
 export type ClusterEvent =
   | 'NodeAdd'
+  | 'NodeDelete'
   | 'NodeLabel'
   | 'NodeTaint'
   | 'NodeAllocatable'

@@ -59,28 +59,35 @@ export function termMatches(term: AffinityTerm, other: AnyPod, objects: Namespac
 /** A namespace that is not in the cache yet is treated as having no labels, so an empty selector still matches it. */
 const NO_NAMESPACE = {};
 
-/** Keeps a count for each topology domain. Domains are keyed by `topologyKey=value`, such as `zone=a`. */
+/** Keeps a count for each topology domain, such as `zone=a`. */
 export class TopologyCounts {
-  readonly #counts = new Map<string, number>();
+  /** The counts by topology key, and then by label value. */
+  readonly #counts = new Map<string, Map<string, number>>();
+  #total = 0;
 
   add(node: NodeLike, topologyKey: string, amount: number): void {
     const value = node.labels[topologyKey];
     if (value === undefined) return;
-    const pair = `${topologyKey}=${value}`;
-    this.#counts.set(pair, (this.#counts.get(pair) ?? 0) + amount);
+    let byValue = this.#counts.get(topologyKey);
+    if (byValue === undefined) this.#counts.set(topologyKey, (byValue = new Map()));
+    byValue.set(value, (byValue.get(value) ?? 0) + amount);
+    this.#total += amount;
   }
   at(node: NodeLike, topologyKey: string): number {
     const value = node.labels[topologyKey];
-    return value === undefined ? 0 : (this.#counts.get(`${topologyKey}=${value}`) ?? 0);
+    return value === undefined ? 0 : (this.#counts.get(topologyKey)?.get(value) ?? 0);
   }
   get isEmpty(): boolean {
     return this.#counts.size === 0;
   }
-  /** Yields the count for each `topologyKey=value` pair that matches one of the node's labels. */
-  *pairsOn(node: NodeLike): Generator<number> {
-    for (const [pair, count] of this.#counts) {
-      const equals = pair.indexOf('=');
-      if (node.labels[pair.slice(0, equals)] === pair.slice(equals + 1)) yield count;
-    }
+  /** The sum over all domains. */
+  get total(): number {
+    return this.#total;
+  }
+  /** Returns the sum over the domains that contain the node. */
+  around(node: NodeLike): number {
+    let sum = 0;
+    for (const topologyKey of this.#counts.keys()) sum += this.at(node, topologyKey);
+    return sum;
   }
 }

@@ -10,10 +10,16 @@ import {
   type PodDisruptionBudget,
 } from '@kubelab/api';
 import { countReasons } from './fit-message.ts';
-import type { ClusterObjects, ClusterView, PreemptionSearch, Profile } from './framework.ts';
+import type { ClusterObjects, ClusterView, FilterPlugin, PreemptionSearch, Profile } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';
 import type { PodInfo } from './pod-info.ts';
-import { type Diagnosis, runFiltersWithNominated, type Nominations, prepareFilters } from './select-node.ts';
+import {
+  type Diagnosis,
+  runFiltersWithNominated,
+  type Nominations,
+  prepareFilters,
+  type Verdict,
+} from './select-node.ts';
 
 export interface PreemptionInput {
   readonly profile: Profile;
@@ -35,6 +41,8 @@ export interface NoPreemption {
   readonly message: string;
   /** True if the pod was not eligible to preempt. Such a pod keeps its nomination, unlike one for which no node was found. */
   readonly isIneligible?: boolean;
+  /** The plugins that rejected a node even without its lower-priority pods. */
+  readonly rejectedBy?: readonly string[];
 }
 
 export type PreemptionPlan = Candidate | NoPreemption;
@@ -48,6 +56,11 @@ export const PREEMPTED = 'PreemptionByScheduler';
  */
 const CANDIDATES_PERCENTAGE = 10;
 const CANDIDATES_MIN = 100;
+
+interface NoCandidate {
+  readonly reasons: readonly string[];
+  readonly plugin?: string;
+}
 
 const NOT_HELPFUL = { reasons: ['Preemption is not helpful for scheduling'] };
 const NO_VICTIMS = { reasons: ['No preemption victims found for incoming pod'] };
@@ -64,17 +77,20 @@ export function planPreemption(pod: PodInfo, input: PreemptionInput): Preemption
   // Keep searching until there are enough candidates and at least one of them violates no disruption budget.
   const isSearching = () =>
     candidates.length < enough || candidates.every(({ violationCount }) => violationCount > 0);
-  const verdicts: { readonly reasons: readonly string[] }[] = [];
+  const verdicts: NoCandidate[] = [];
+  let check: TrialFilter | undefined;
   for (const node of cluster.nodes) {
     if (isHopeless(node, diagnosis)) verdicts.push(NOT_HELPFUL);
     else if (isSearching()) {
-      const found = victimsOn(node, pod, input);
+      const found = victimsOn(node, pod, (check ??= trialFilter(pod, input)), cluster.objects);
       if ('nodeName' in found) candidates.push(found);
       else verdicts.push(found);
     }
   }
   const best = candidates.sort(compareCandidates)[0];
-  return best ?? { message: `0/${cluster.nodes.length} nodes are available: ${countReasons(verdicts)}.` };
+  if (best !== undefined) return best;
+  const message = `0/${cluster.nodes.length} nodes are available: ${countReasons(verdicts)}.`;
+  return { message, rejectedBy: [...new Set(verdicts.flatMap(({ plugin }) => plugin ?? []))] };
 }
 
 function candidatesWanted(nodeCount: number, search: PreemptionSearch = {}): number {
@@ -107,26 +123,28 @@ function isHopeless({ name }: NodeInfo, { verdicts, preFilter }: Diagnosis): boo
 function victimsOn(
   node: NodeInfo,
   pod: PodInfo,
-  input: PreemptionInput,
-): Candidate | { reasons: readonly string[] } {
-  const trial = node.clone();
+  check: TrialFilter,
+  objects: ClusterObjects,
+): Candidate | NoCandidate {
   const lesser = [...node.pods()].filter(({ priority }) => priority < pod.priority).sort(byImportance);
   if (lesser.length === 0) return NO_VICTIMS;
+  const trial = node.clone();
   for (const { key } of lesser) trial.removePod(key);
-  const verdict = check(trial, pod, input);
+  const verdict = check(trial, lesser);
   if (verdict !== undefined) return verdict;
 
   // All lower-priority pods are now removed. Add them back one by one, keeping each if the incoming pod still fits. Try the pods whose
   // eviction would violate a disruption budget first, then the others by importance.
-  const { violating, others } = splitByBudgets(lesser, input.cluster.objects);
+  const { violating, others } = splitByBudgets(lesser, objects);
   const victims: PodInfo[] = [];
   let violationCount = 0;
-  for (const spared of [...violating, ...others]) {
+  const untried = [...violating, ...others];
+  for (const [index, spared] of untried.entries()) {
     trial.addPod(spared);
-    if (check(trial, pod, input) === undefined) continue;
+    if (check(trial, [...victims, ...untried.slice(index + 1)]) === undefined) continue;
     trial.removePod(spared.key);
     victims.push(spared);
-    if (violating.includes(spared)) violationCount++;
+    if (index < violating.length) violationCount++;
   }
   return { nodeName: node.name, victims: victims.sort(byImportance), violationCount };
 }
@@ -157,14 +175,26 @@ function splitByBudgets(pods: readonly PodInfo[], objects: ClusterObjects) {
   return { violating, others };
 }
 
+/** Runs the filters on `trial`, a copy of a node without the pods in `removed`. */
+type TrialFilter = (trial: NodeInfo, removed: readonly PodInfo[]) => Verdict | undefined;
+
 /**
- * Runs the filters on `trial`, a copy of the node with some pods removed. The copy also replaces the node in the cluster view, so that
- * cluster-wide plugins see it.
+ * Prepares the pod's filters once for all trials. If a plugin does not support this, they are prepared for
+ * each trial, with a cluster view in which the copy replaces the node.
  */
-function check(trial: NodeInfo, pod: PodInfo, { profile, cluster, nominations }: PreemptionInput) {
-  const nodes = cluster.nodes.map((node) => (node.name === trial.name ? trial : node));
-  const filters = prepareFilters(pod, profile, { ...cluster, nodes });
-  return Array.isArray(filters) ? runFiltersWithNominated(pod, trial, filters, nominations) : filters;
+function trialFilter(pod: PodInfo, { profile, cluster, nominations }: PreemptionInput): TrialFilter {
+  const isReusable = ({ isPreparedOnce, isNodeLocal }: FilterPlugin) =>
+    isPreparedOnce ?? isNodeLocal ?? false;
+  const once = profile.filters.every(isReusable) ? prepareFilters(pod, profile, cluster) : undefined;
+  return (trial, removed) => {
+    const withTrial = () => ({
+      ...cluster,
+      nodes: cluster.nodes.map((node) => (node.name === trial.name ? trial : node)),
+    });
+    const filters = once ?? prepareFilters(pod, profile, withTrial());
+    if (!Array.isArray(filters)) return filters;
+    return runFiltersWithNominated(pod, trial, filters, once ? { nominations, removed } : { nominations });
+  };
 }
 
 /** Orders pods by descending priority, and then by earliest start time. */

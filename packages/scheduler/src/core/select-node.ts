@@ -39,11 +39,8 @@ export type Search =
   | { readonly examined: number; readonly diagnosis: Diagnosis };
 
 /** Finds nodes that pass all filters, and stops when there are enough. */
-export function findFeasible(
-  pod: PodInfo,
-  profile: Profile,
-  { cluster, nominations, firstIndex = 0, prefersNominated = true }: SearchInput,
-): Search {
+export function findFeasible(pod: PodInfo, profile: Profile, search: SearchInput): Search {
+  const { cluster, firstIndex = 0, prefersNominated = true } = search;
   const nodeCount = cluster.nodes.length;
   const filters = prepareFilters(pod, profile, cluster);
   if (!Array.isArray(filters))
@@ -53,7 +50,7 @@ export function findFeasible(
   const nominated = pod.pod.status?.nominatedNodeName;
   const own =
     nominated && prefersNominated ? cluster.nodes.find(({ name }) => name === nominated) : undefined;
-  if (own !== undefined && runFiltersWithNominated(pod, own, filters, nominations) === undefined)
+  if (own !== undefined && runFiltersWithNominated(pod, own, filters, search) === undefined)
     return { examined: 0, feasible: [own], verdicts: new Map() };
 
   // #region filter
@@ -63,7 +60,7 @@ export function findFeasible(
   let examined = 0;
   for (; examined < nodeCount && feasible.length < enough; examined++) {
     const node = cluster.nodes[(firstIndex + examined) % nodeCount] as NodeInfo;
-    const verdict = runFiltersWithNominated(pod, node, filters, nominations);
+    const verdict = runFiltersWithNominated(pod, node, filters, search);
     if (verdict === undefined) feasible.push(node);
     else verdicts.set(node.name, verdict);
   }
@@ -104,9 +101,13 @@ export function prepareFilters(
 }
 
 /** Runs the filters on a node and, like upstream, returns only the first rejection. */
-export function runFilters(node: NodeInfo, filters: readonly PreparedFilter[]): Verdict | undefined {
+export function runFilters(
+  node: NodeInfo,
+  filters: readonly PreparedFilter[],
+  removed?: readonly PodInfo[],
+): Verdict | undefined {
   for (const { plugin, check } of filters) {
-    const rejection = check(node);
+    const rejection = check(node, removed);
     if (rejection !== undefined) return { plugin, ...rejection };
   }
   return undefined;
@@ -120,7 +121,7 @@ export function runFiltersWithNominated(
   pod: PodInfo,
   node: NodeInfo,
   filters: readonly PreparedFilter[],
-  nominations: Nominations,
+  { nominations, removed }: { readonly nominations: Nominations; readonly removed?: readonly PodInfo[] },
 ): Verdict | undefined {
   const nominated = nominations
     .get(node.name)
@@ -128,10 +129,10 @@ export function runFiltersWithNominated(
   if (nominated !== undefined && nominated.length > 0) {
     const withNominated = node.clone();
     for (const nominatedPod of nominated) withNominated.addPod(nominatedPod);
-    const verdict = runFilters(withNominated, filters);
+    const verdict = runFilters(withNominated, filters, removed);
     if (verdict !== undefined) return verdict;
   }
-  return runFilters(node, filters);
+  return runFilters(node, filters, removed);
 }
 
 /** One plugin's weighted scores for all nodes. */

@@ -12,7 +12,7 @@ import {
 import type { ClusterView } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';
 import { selectorOf } from './pod-affinity.ts';
-import type { AnyPod } from './pod-info.ts';
+import type { AnyPod, PodInfo } from './pod-info.ts';
 
 export interface SpreadConstraint {
   readonly topologyKey: string;
@@ -26,7 +26,7 @@ export interface SpreadConstraint {
 /** Returns the pod's hard or soft constraints. `defaults` only apply to a pod without any constraints. */
 export function spreadConstraints(
   pod: AnyPod,
-  cluster: ClusterView,
+  cluster: Pick<ClusterView, 'objects'>,
   whenUnsatisfiable: 'DoNotSchedule' | 'ScheduleAnyway',
   defaults: readonly DefaultConstraint[],
 ): SpreadConstraint[] {
@@ -64,10 +64,14 @@ export function nodeCounter(pod: AnyPod, constraint: SpreadConstraint): (node: N
     );
 }
 
-/** Counts the node's pods in `namespace` that match the selector, excluding terminating pods. */
-export function countMatching(node: NodeInfo, namespace: string | undefined, selector: LabelMatcher): number {
+/** Counts the pods in `namespace` that match the selector, excluding terminating pods. */
+export function countMatching(
+  pods: Iterable<PodInfo>,
+  namespace: string | undefined,
+  selector: LabelMatcher,
+): number {
   let count = 0;
-  for (const { pod } of node.pods()) {
+  for (const { pod } of pods) {
     if (pod.metadata.namespace === namespace && !isTerminating(pod) && selector.matches(pod.metadata.labels))
       count++;
   }

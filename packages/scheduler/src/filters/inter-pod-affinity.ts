@@ -1,64 +1,95 @@
-import { type ClusterView, type FilterPlugin, unresolvable } from '../core/framework.ts';
-import { termMatches, TopologyCounts } from '../core/pod-affinity.ts';
+import { type ClusterObjects, type FilterPlugin, unresolvable } from '../core/framework.ts';
+import type { NodeInfo } from '../core/node-info.ts';
+import { type AffinityTerm, termMatches, TopologyCounts } from '../core/pod-affinity.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 
 /** Enforces the pod's required pod affinity and anti-affinity, and the required anti-affinity of existing pods against this pod. */
 export const interPodAffinity: FilterPlugin = {
   name: 'InterPodAffinity',
-  wakesOn: ['NodeAdd', 'NodeLabel', 'AssignedPodAdd', 'AssignedPodUpdate', 'AssignedPodDelete', 'Namespace'],
-  filter(pod, cluster) {
-    const repelled = repelledBy(pod, cluster);
+  wakesOn: [
+    'NodeAdd',
+    'NodeDelete',
+    'NodeLabel',
+    'AssignedPodAdd',
+    'AssignedPodUpdate',
+    'AssignedPodDelete',
+    'Namespace',
+  ],
+  hints: {
+    assignedPod(pod, { before, after }, objects) {
+      // Losing the last match can help too, because the pod may then be the first of its group.
+      if (attracts(before, pod, objects) !== attracts(after, pod, objects)) return true;
+      const matches = (term: AffinityTerm, other?: PodInfo) =>
+        other !== undefined && termMatches(term, other.pod, objects);
+      if (pod.antiAffinity.some((term) => matches(term, before) && !matches(term, after))) return true;
+      return after === undefined && before?.antiAffinity.some((term) => matches(term, pod)) === true;
+    },
+  },
+  isPreparedOnce: true,
+  filter(pod, { nodes, objects }) {
     const { affinity, antiAffinity } = pod;
-    if (repelled.isEmpty && affinity.length === 0 && antiAffinity.length === 0) return undefined;
-    const { near, far } = countMatches(pod, cluster);
-    // If no existing pod matches the affinity terms but this pod matches them itself, allow it. Otherwise the first pod of such a group
-    // could never be scheduled.
-    const isFirst = near.isEmpty && affinity.every((term) => termMatches(term, pod.pod, cluster.objects));
+    const hasTerms = affinity.length + antiAffinity.length > 0;
+    const all = new Matches(pod, objects);
+    for (const node of nodes) all.count(node, hasTerms ? node.pods() : node.podsWithAffinity);
+    if (!hasTerms && all.repelled.isEmpty) return undefined;
+    const matchesItself = attracts(pod, pod, objects);
+    const none = new Matches(pod, objects);
 
-    return (node) => {
+    return (node, removed) => {
+      const gone = removed === undefined ? none : new Matches(pod, objects).count(node, removed);
+      // If no existing pod matches the affinity terms but this pod matches them itself, allow it. Otherwise the first pod of such a group
+      // could never be scheduled.
+      const isFirst = matchesItself && all.near.total === gone.near.total;
       const lacksKey = affinity.some(({ topologyKey }) => node.labels[topologyKey] === undefined);
-      const isAlone = affinity.some(({ topologyKey }) => near.at(node, topologyKey) === 0);
-      if (lacksKey || (isAlone && !isFirst)) {
-        return unresolvable("node(s) didn't match pod affinity rules");
-      }
-      if (antiAffinity.some(({ topologyKey }) => far.at(node, topologyKey) > 0)) {
+      const isAlone = affinity.some(
+        ({ topologyKey: key }) => all.near.at(node, key) === gone.near.at(node, key),
+      );
+      if (lacksKey || (isAlone && !isFirst)) return unresolvable("node(s) didn't match pod affinity rules");
+      if (all.far.around(node) > gone.far.around(node))
         return { reasons: ["node(s) didn't match pod anti-affinity rules"] };
-      }
-      for (const count of repelled.pairsOn(node)) {
-        if (count > 0) return { reasons: ["node(s) didn't satisfy existing pods anti-affinity rules"] };
-      }
+      if (all.repelled.around(node) > gone.repelled.around(node))
+        return { reasons: ["node(s) didn't satisfy existing pods anti-affinity rules"] };
       return undefined;
     };
   },
 };
 
-/** Returns the topology domains that contain pods whose anti-affinity excludes this pod. */
-function repelledBy({ pod }: PodInfo, { nodes, objects }: ClusterView): TopologyCounts {
-  const counts = new TopologyCounts();
-  for (const node of nodes) {
-    for (const other of node.podsWithAffinity) {
-      for (const term of other.antiAffinity) {
-        if (termMatches(term, pod, objects)) counts.add(node, term.topologyKey, 1);
-      }
-    }
-  }
-  return counts;
+/** Another pod only counts for the pod's affinity if it matches every term. */
+function attracts(other: PodInfo | undefined, { affinity }: PodInfo, objects: ClusterObjects): boolean {
+  return (
+    other !== undefined &&
+    affinity.length > 0 &&
+    affinity.every((term) => termMatches(term, other.pod, objects))
+  );
 }
 
-/** Counts the existing pods in each topology domain that match the pod's affinity (`near`) and anti-affinity (`far`). */
-function countMatches({ affinity, antiAffinity }: PodInfo, { nodes, objects }: ClusterView) {
-  const near = new TopologyCounts();
-  const far = new TopologyCounts();
-  if (affinity.length === 0 && antiAffinity.length === 0) return { near, far };
-  for (const node of nodes) {
-    for (const { pod: other } of node.pods()) {
-      // A pod only counts for affinity if it matches every term.
-      if (affinity.length > 0 && affinity.every((term) => termMatches(term, other, objects))) {
-        for (const { topologyKey } of affinity) near.add(node, topologyKey, 1);
-      }
-      for (const term of antiAffinity)
-        if (termMatches(term, other, objects)) far.add(node, term.topologyKey, 1);
-    }
+/** Counts the existing pods that matter to one incoming pod, in each topology domain. */
+class Matches {
+  /** The pods that match its affinity. */
+  readonly near = new TopologyCounts();
+  /** The pods that match its anti-affinity. */
+  readonly far = new TopologyCounts();
+  /** The pods whose anti-affinity matches it. */
+  readonly repelled = new TopologyCounts();
+  readonly #pod: PodInfo;
+  readonly #objects: ClusterObjects;
+
+  constructor(pod: PodInfo, objects: ClusterObjects) {
+    this.#pod = pod;
+    this.#objects = objects;
   }
-  return { near, far };
+
+  count(node: NodeInfo, others: Iterable<PodInfo>): this {
+    const pod = this.#pod;
+    const objects = this.#objects;
+    for (const other of others) {
+      if (attracts(other, pod, objects))
+        for (const { topologyKey } of pod.affinity) this.near.add(node, topologyKey, 1);
+      for (const term of pod.antiAffinity)
+        if (termMatches(term, other.pod, objects)) this.far.add(node, term.topologyKey, 1);
+      for (const term of other.antiAffinity)
+        if (termMatches(term, pod.pod, objects)) this.repelled.add(node, term.topologyKey, 1);
+    }
+    return this;
+  }
 }

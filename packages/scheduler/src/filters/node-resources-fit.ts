@@ -19,6 +19,11 @@ export function nodeResourcesFitWith(
   return {
     name: 'NodeResourcesFit',
     wakesOn: ['NodeAdd', 'NodeAllocatable', 'AssignedPodDelete', 'AssignedPodUpdate'],
+    hints: {
+      assignedPod: (_, { before, after }) =>
+        after === undefined ||
+        Object.entries(before?.requests ?? {}).some(([name, amount]) => (after.requests[name] ?? 0) < amount),
+    },
     isNodeLocal: true,
     // Do not cache the result for a pod that requests extended resources, because it also depends on the DRA drivers.
     dependsOn: ({ requests }) =>

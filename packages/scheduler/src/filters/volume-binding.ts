@@ -7,6 +7,7 @@ import {
   controllerOf,
   type DeepReadonly,
   findVolume,
+  isReservedFor,
   labelSelectorMatcher,
   NO_PROVISIONER,
   nodeSelectorMatcher,
@@ -14,15 +15,17 @@ import {
   type PersistentVolume,
   type PersistentVolumeClaim,
   SELECTED_NODE,
+  storageCapacity,
   storageClassOf,
   storageRequest,
 } from '@kubelab/api';
 import { type ClusterObjects, type FilterPlugin, unresolvable } from '../core/framework.ts';
 import type { AnyNode } from '../core/node-info.ts';
-import type { AnyPod } from '../core/pod-info.ts';
+import type { AnyPod, PodInfo } from '../core/pod-info.ts';
 
 type AnyClaim = DeepReadonly<PersistentVolumeClaim>;
 type AnyVolume = DeepReadonly<PersistentVolume>;
+type ChosenVolumes = ReadonlyMap<AnyClaim, AnyVolume | undefined>;
 
 /**
  * Requires bound volumes to be accessible from the node. A WaitForFirstConsumer claim needs either an accessible free volume or a
@@ -31,6 +34,8 @@ type AnyVolume = DeepReadonly<PersistentVolume>;
 export const volumeBinding: FilterPlugin = {
   name: 'VolumeBinding',
   wakesOn: ['NodeAdd', 'NodeLabel', 'Volume'],
+  hints: { claim: usesClaim },
+  isPreparedOnce: true,
   filter({ pod }, { objects }) {
     const names = claimNamesOf(pod);
     if (names.length === 0) return undefined;
@@ -57,7 +62,10 @@ export const volumeBinding: FilterPlugin = {
         matches(node) ? undefined : "node(s) didn't match PersistentVolume's node affinity",
       );
     }
-    if (open.size > 0) checks.push((node) => whyUnbindable(open, node, objects));
+    if (open.size > 0) {
+      const volumesOn = volumeChooser(open, objects);
+      checks.push((node) => whyUnbindable(volumesOn(node), node, objects));
+    }
     if (checks.length === 0) return undefined;
     return ({ node }) => {
       const reasons = [...new Set(checks.flatMap((check) => check(node) ?? []))];
@@ -65,6 +73,10 @@ export const volumeBinding: FilterPlugin = {
     };
   },
 };
+
+export function usesClaim({ pod }: PodInfo, { metadata }: AnyClaim): boolean {
+  return metadata.namespace === pod.metadata.namespace && claimNamesOf(pod).includes(metadata.name);
+}
 
 /** Returns why the pod cannot use one of its claims on any node, whether or not that claim is bound. */
 function whyUnusable(pod: AnyPod, objects: ClusterObjects): string | undefined {
@@ -88,11 +100,11 @@ function whyUnusable(pod: AnyPod, objects: ClusterObjects): string | undefined {
 
 /** Returns why one of the unbound claims cannot get a volume that is accessible from the node, or undefined if all can. */
 export function whyUnbindable(
-  claims: Iterable<AnyClaim>,
+  chosen: ChosenVolumes,
   node: AnyNode,
   objects: ClusterObjects,
 ): string | undefined {
-  for (const [claim, volume] of volumesOnNode(claims, node, objects)) {
+  for (const [claim, volume] of chosen) {
     if (volume !== undefined) continue;
     const storageClass = objects.storageClass(storageClassOf(claim));
     const provisioner = storageClass?.provisioner ?? NO_PROVISIONER;
@@ -106,28 +118,50 @@ export function whyUnbindable(
 }
 
 /**
- * Gives each claim its own free volume on this node, smallest claim first. A claim gets none if it needs a provisioner, or if provisioning
- * has already started.
+ * Returns a function that gives each claim its own free volume on a node, smallest claim first. A claim gets
+ * none if it needs a provisioner, or if provisioning has already started.
  */
-export function volumesOnNode(
+export function volumeChooser(
   claims: Iterable<AnyClaim>,
-  node: AnyNode,
   objects: ClusterObjects,
-): Map<AnyClaim, AnyVolume | undefined> {
-  const chosen = new Map<AnyClaim, AnyVolume | undefined>();
-  const volumes = new Set(objects.volumes());
-  const options = { isReachable: (volume: AnyVolume) => isAccessible(volume, node), onlyBySize: true };
-  for (const claim of [...claims].sort((a, b) => storageRequest(a) - storageRequest(b))) {
-    const isProvisioning = claim.metadata.annotations?.[SELECTED_NODE] !== undefined;
-    const volume = isProvisioning ? undefined : findVolume(claim, volumes, options);
-    chosen.set(claim, volume);
-    if (volume !== undefined) volumes.delete(volume);
-  }
-  return chosen;
+): (node: AnyNode) => ChosenVolumes {
+  const volumes = objects.volumes();
+  const choices = [...claims]
+    .sort((a, b) => storageRequest(a) - storageRequest(b))
+    .map((claim) => ({ claim, suitable: suitableVolumes(claim, volumes) }));
+  return (node) => {
+    const chosen = new Map<AnyClaim, AnyVolume | undefined>();
+    const taken = new Set<AnyVolume | undefined>();
+    for (const { claim, suitable } of choices) {
+      const volume = suitable.find((each) => !taken.has(each) && isAccessible(each, node));
+      chosen.set(claim, volume);
+      taken.add(volume);
+    }
+    return chosen;
+  };
 }
 
-export function isAccessible({ spec }: AnyVolume, node: AnyNode): boolean {
-  return spec?.nodeAffinity?.required === undefined || nodeSelectorMatcher(spec.nodeAffinity.required)(node);
+/** Returns the volume that is reserved for the claim, or else all free volumes that suit it, smallest first. */
+function suitableVolumes(claim: AnyClaim, volumes: readonly AnyVolume[]): AnyVolume[] {
+  if (claim.metadata.annotations?.[SELECTED_NODE] !== undefined) return [];
+  const suitable = volumes.filter((volume) => findVolume(claim, [volume]) !== undefined);
+  const reserved = suitable.find((volume) => isReservedFor(volume, claim));
+  if (reserved !== undefined) return [reserved];
+  return suitable
+    .map((volume) => ({ volume, bytes: storageCapacity(volume) }))
+    .sort((a, b) => a.bytes - b.bytes)
+    .map(({ volume }) => volume);
+}
+
+/** The compiled node affinity of each volume, because many nodes are checked against it. */
+const nodeMatchers = new WeakMap<AnyVolume, (node: AnyNode) => boolean>();
+
+export function isAccessible(volume: AnyVolume, node: AnyNode): boolean {
+  const required = volume.spec?.nodeAffinity?.required;
+  if (required === undefined) return true;
+  let matches = nodeMatchers.get(volume);
+  if (matches === undefined) nodeMatchers.set(volume, (matches = nodeSelectorMatcher(required)));
+  return matches(node);
 }
 
 /**

@@ -1,5 +1,7 @@
 import { claimNamesOf } from '@kubelab/api';
 import type { FilterPlugin } from '../core/framework.ts';
+import type { PodInfo } from '../core/pod-info.ts';
+import { usesClaim } from './volume-binding.ts';
 
 const ONE_POD = 'ReadWriteOncePod';
 
@@ -7,24 +9,34 @@ const ONE_POD = 'ReadWriteOncePod';
 export const volumeRestrictions: FilterPlugin = {
   name: 'VolumeRestrictions',
   wakesOn: ['AssignedPodDelete', 'Volume'],
+  hints: {
+    assignedPod: ({ pod }, { before }) =>
+      before !== undefined &&
+      before.pod.metadata.namespace === pod.metadata.namespace &&
+      claimNamesOf(before.pod).some((name) => claimNamesOf(pod).includes(name)),
+    claim: usesClaim,
+  },
+  isPreparedOnce: true,
   filter({ key, pod }, { nodes, objects }) {
     const { namespace = '' } = pod.metadata;
     const exclusive = claimNamesOf(pod).filter(
       (name) => objects.volumeClaim(namespace, name)?.spec?.accessModes?.includes(ONE_POD) === true,
     );
     if (exclusive.length === 0) return undefined;
-    const isUsedOn = new Set<string>();
-    for (const node of nodes) {
-      for (const other of node.pods()) {
-        if (other.key === key || other.pod.metadata.namespace !== namespace) continue;
-        if (claimNamesOf(other.pod).some((name) => exclusive.includes(name))) isUsedOn.add(node.name);
-      }
-    }
-    if (isUsedOn.size === 0) return undefined;
+    const isUser = (other: PodInfo) =>
+      other.key !== key &&
+      other.pod.metadata.namespace === namespace &&
+      claimNamesOf(other.pod).some((name) => exclusive.includes(name));
+    const userCount = nodes.reduce((sum, node) => sum + [...node.pods().filter(isUser)].length, 0);
+    if (userCount === 0) return undefined;
+    const isUsedOn = new Set(nodes.filter((node) => node.pods().some(isUser)).map(({ name }) => name));
     const reasons = [
       'node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode',
     ];
     // Preemption can only help on the node that runs the pod that is using the claim.
-    return (node) => ({ reasons, isUnresolvable: !isUsedOn.has(node.name) });
+    return (node, removed = []) =>
+      removed.filter(isUser).length === userCount
+        ? undefined
+        : { reasons, isUnresolvable: !isUsedOn.has(node.name) };
   },
 };

@@ -1,5 +1,6 @@
 import { claimNamesOf } from '@kubelab/api';
 import { type FilterPlugin, unresolvable } from '../core/framework.ts';
+import { usesClaim } from './volume-binding.ts';
 
 const TOPOLOGY = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];
 /** The deprecated label names, which volumes may still have. */
@@ -14,6 +15,8 @@ const SEPARATOR = '__';
 export const volumeZone: FilterPlugin = {
   name: 'VolumeZone',
   wakesOn: ['NodeAdd', 'NodeLabel', 'Volume'],
+  hints: { claim: usesClaim },
+  isPreparedOnce: true,
   filter({ pod }, { objects }) {
     const wanted = claimNamesOf(pod).flatMap((name) => {
       const claim = objects.volumeClaim(pod.metadata.namespace ?? '', name);

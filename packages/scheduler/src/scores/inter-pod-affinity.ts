@@ -1,8 +1,8 @@
-import type { ClusterView, ScorePlugin } from '../core/framework.ts';
+import type { ScorePlugin } from '../core/framework.ts';
 import type { NodeInfo } from '../core/node-info.ts';
 import { scaleMinToMax } from '../core/normalize.ts';
 import { termMatches, TopologyCounts } from '../core/pod-affinity.ts';
-import type { PodInfo, WeightedTerm } from '../core/pod-info.ts';
+import type { PodInfo } from '../core/pod-info.ts';
 
 export interface InterPodAffinityArgs {
   /** The weight added to a node's score when an existing pod has a required affinity term that matches the new pod. */
@@ -15,46 +15,30 @@ export interface InterPodAffinityArgs {
  * Scores nodes by preferred pod affinity and anti-affinity. It counts the new pod's own terms, and also the terms of existing pods that
  * select the new pod.
  */
-export const interPodAffinityScoreWith = (args: InterPodAffinityArgs = {}): ScorePlugin => ({
+export const interPodAffinityScoreWith = ({
+  hardPodAffinityWeight = 1,
+  ignorePreferredTermsOfExistingPods = false,
+}: InterPodAffinityArgs = {}): ScorePlugin => ({
   name: 'InterPodAffinity',
-  score(pod, cluster) {
+  score(pod, { nodes, objects }) {
     const weights = new TopologyCounts();
-    const hasPreferences = pod.preferredAffinity.length + pod.preferredAntiAffinity.length > 0;
-    for (const node of cluster.nodes) {
-      const others = hasPreferences ? [...node.pods()] : node.podsWithAffinity;
-      for (const other of others) weigh({ pod, other, node }, cluster, weights, args);
-    }
-    if (weights.isEmpty) return undefined;
-    return {
-      score(node) {
-        let sum = 0;
-        for (const weight of weights.pairsOn(node)) sum += weight;
-        return sum;
-      },
-      normalize: scaleMinToMax,
+    const weigh = (node: NodeInfo, { preferredAffinity, preferredAntiAffinity }: PodInfo, about: PodInfo) => {
+      for (const { weight, term } of preferredAffinity)
+        if (termMatches(term, about.pod, objects)) weights.add(node, term.topologyKey, weight);
+      for (const { weight, term } of preferredAntiAffinity)
+        if (termMatches(term, about.pod, objects)) weights.add(node, term.topologyKey, -weight);
     };
+    const hasPreferences = pod.preferredAffinity.length + pod.preferredAntiAffinity.length > 0;
+    for (const node of nodes) {
+      if (hasPreferences) for (const other of node.pods()) weigh(node, pod, other);
+      for (const other of node.podsWithAffinity) {
+        if (!ignorePreferredTermsOfExistingPods) weigh(node, other, pod);
+        for (const term of other.affinity)
+          if (termMatches(term, pod.pod, objects)) weights.add(node, term.topologyKey, hardPodAffinityWeight);
+      }
+    }
+    return weights.isEmpty ? undefined : { score: (node) => weights.around(node), normalize: scaleMinToMax };
   },
 });
 
 export const interPodAffinityScore = interPodAffinityScoreWith();
-
-function weigh(
-  { pod, other, node }: { readonly pod: PodInfo; readonly other: PodInfo; readonly node: NodeInfo },
-  { objects }: ClusterView,
-  weights: TopologyCounts,
-  { hardPodAffinityWeight = 1, ignorePreferredTermsOfExistingPods = false }: InterPodAffinityArgs,
-): void {
-  const addAll = (terms: readonly WeightedTerm[], about: PodInfo, sign: 1 | -1) => {
-    for (const { weight, term } of terms) {
-      if (termMatches(term, about.pod, objects)) weights.add(node, term.topologyKey, sign * weight);
-    }
-  };
-  addAll(pod.preferredAffinity, other, 1);
-  addAll(pod.preferredAntiAffinity, other, -1);
-  if (!ignorePreferredTermsOfExistingPods) {
-    addAll(other.preferredAffinity, pod, 1);
-    addAll(other.preferredAntiAffinity, pod, -1);
-  }
-  const required = other.affinity.map((term) => ({ weight: hardPodAffinityWeight, term }));
-  addAll(required, pod, 1);
-}

@@ -11,7 +11,7 @@ import type { ControllerDeps } from '@kubelab/client';
 import type { AssumedWrites } from '../core/assumed-writes.ts';
 import type { ClusterObjects, PreBindPlugin } from '../core/framework.ts';
 import type { AnyPod } from '../core/pod-info.ts';
-import { isAccessible, volumesOnNode, waitsForConsumer, whyUnbindable } from '../filters/volume-binding.ts';
+import { isAccessible, volumeChooser, waitsForConsumer, whyUnbindable } from '../filters/volume-binding.ts';
 
 type AnyClaim = DeepReadonly<PersistentVolumeClaim>;
 type AnyVolume = DeepReadonly<PersistentVolume>;
@@ -35,9 +35,10 @@ export function volumePreBind(
       const open = new Set(openClaims(pod));
       if (open.size === 0) return;
       // Another pod may have taken a volume while this pod's devices were being prepared.
-      const why = whyUnbindable(open, node, objects);
+      const volumes = volumeChooser(open, objects)(node);
+      const why = whyUnbindable(volumes, node, objects);
       if (why !== undefined) throw new Error(`binding volumes: ${why}`);
-      const chosen = [...volumesOnNode(open, node, objects)];
+      const chosen = [...volumes];
       await Promise.all(
         chosen.map(([claim, volume]) => (volume ? reserve(volume, claim) : selectNode(claim, nodeName))),
       );

@@ -15,7 +15,7 @@ import {
   StatefulSet,
   StorageClass,
 } from '@kubelab/api';
-import type { InformerFactory } from '@kubelab/client';
+import { indexBySelector, type InformerFactory } from '@kubelab/client';
 import type { AssumedWrites } from '../core/assumed-writes.ts';
 import type { ClusterObjects } from '../core/framework.ts';
 import type { AnyPod } from '../core/pod-info.ts';
@@ -24,7 +24,10 @@ import type { AnyPod } from '../core/pod-info.ts';
 export function clusterObjects(informers: InformerFactory, assumed: AssumedWrites): ClusterObjects {
   const nodes = informers.of(Node);
   const namespaces = informers.of(Namespace);
-  const services = informers.of(Service);
+  const servicesOf = indexBySelector(
+    informers.of(Service),
+    ({ spec }) => spec?.selector && labelSetMatcher(spec.selector),
+  );
   const replicaSets = informers.of(ReplicaSet);
   const replicationControllers = informers.of(ReplicationController);
   const statefulSets = informers.of(StatefulSet);
@@ -51,12 +54,7 @@ export function clusterObjects(informers: InformerFactory, assumed: AssumedWrite
 
   function ownerSelector(pod: AnyPod): LabelMatcher | undefined {
     const namespace = pod.metadata.namespace ?? '';
-    const matchers = services
-      .byNamespace(namespace)
-      .map(({ spec }) => spec?.selector ?? {})
-      .filter((selector) => Object.keys(selector).length > 0)
-      .map((selector) => labelSetMatcher(selector))
-      .filter((matcher) => matcher.matches(pod.metadata.labels));
+    const matchers = servicesOf(pod).map(({ spec }) => labelSetMatcher(spec?.selector));
     const own = controllerSelector(pod, namespace);
     const requirements = [...matchers, ...(own === undefined ? [] : [own])].flatMap(
       (matcher) => matcher.requirements,

@@ -1,5 +1,6 @@
 /** The equivalent of upstream's event handlers: forwards watch events to the cache and the queue, and wakes waiting pods. */
 import {
+  type DeepReadonly,
   isPodTerminal,
   isTerminating,
   Namespace,
@@ -12,12 +13,20 @@ import {
   StorageClass,
 } from '@kubelab/api';
 import type { Informer, InformerFactory } from '@kubelab/client';
-import type { SchedulerCache } from '../core/cache.ts';
-import type { ClusterEvent } from '../core/framework.ts';
+import type { Placed, SchedulerCache } from '../core/cache.ts';
+import type { ClusterEvent, PodChange } from '../core/framework.ts';
 import type { AnyNode } from '../core/node-info.ts';
 import type { Nominator } from '../core/nominations.ts';
 import { type AnyPod, type PodInfo, podInfoOf } from '../core/pod-info.ts';
 import type { SchedulingQueue } from '../core/queue.ts';
+
+/** What is known about an event, to find the pending pods that it may help. */
+export interface EventDetails {
+  /** The only node that has changed. */
+  readonly nodeName?: string;
+  readonly change?: PodChange;
+  readonly claim?: DeepReadonly<PersistentVolumeClaim>;
+}
 
 export interface EventSinks {
   readonly cache: SchedulerCache;
@@ -25,10 +34,8 @@ export interface EventSinks {
   readonly nominator: Nominator;
   isOurs(schedulerName: string | undefined): boolean;
   nowMs(): number;
-  /** Reports whether the plugin currently accepts the pod on this node. */
-  mayAccept(plugin: string, pod: PodInfo, nodeName: string): boolean;
   /** Requeues the waiting pods that the event may help. */
-  readonly happened: (event: ClusterEvent) => void;
+  readonly happened: (event: ClusterEvent, details?: EventDetails) => void;
   /** Called when there may be something to schedule. */
   wake(): void;
   /** Called with each version of a pod that is queued. */
@@ -50,20 +57,22 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
   informers.of(Node).addHandler({
     onAdd(node) {
       cache.setNode(node);
-      happenedOn(node.metadata.name, 'NodeAdd');
+      happenedOn(node.metadata.name, ['NodeAdd']);
     },
     onUpdate(old, node) {
       cache.setNode(node);
-      happenedOn(node.metadata.name, ...nodeEvents(old, node));
+      happenedOn(node.metadata.name, nodeEvents(old, node));
     },
     onDelete(node) {
       cache.removeNode(node.metadata.name);
-      wakeNominated(node.metadata.name);
-      sinks.wake();
+      happenedOn(node.metadata.name, ['NodeDelete']);
     },
   });
   const volumeChanged = anyChange(() => happened('Volume'));
-  informers.of(PersistentVolumeClaim).addHandler(volumeChanged);
+  const claimChanged = (claim: DeepReadonly<PersistentVolumeClaim>) => happened('Volume', { claim });
+  informers
+    .of(PersistentVolumeClaim)
+    .addHandler({ onAdd: claimChanged, onUpdate: claimChanged, onDelete: claimChanged });
   informers.of(PersistentVolume).addHandler(volumeChanged);
   informers.of(StorageClass).addHandler(volumeChanged);
   informers.of(Namespace).addHandler({
@@ -73,9 +82,8 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
   });
   return pods;
 
-  function happenedOn(nodeName: string, ...events: readonly ClusterEvent[]): void {
-    const mayAccept = (plugin: string, pod: PodInfo) => sinks.mayAccept(plugin, pod, nodeName);
-    for (const event of events) queue.moveOn(event, sinks.nowMs(), mayAccept);
+  function happenedOn(nodeName: string, events: readonly ClusterEvent[], details?: EventDetails): void {
+    for (const event of events) happened(event, { ...details, nodeName });
     if (events.length > 0) wakeNominated(nodeName);
     sinks.wake();
   }
@@ -96,16 +104,26 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
   /** A nomination reserves capacity like an assigned pod, so clearing it may help other pods. `nodeName` is the pod's new node. */
   function leftNomination({ status }: AnyPod, nodeName?: string): void {
     const nominated = status?.nominatedNodeName;
-    if (nominated && nominated !== nodeName) happenedOn(nominated, 'AssignedPodDelete');
+    if (nominated && nominated !== nodeName) happenedOn(nominated, ['AssignedPodDelete']);
   }
 
   function setAssigned(old: AnyPod | undefined, pod: AnyPod): void {
     const key = objectKey(pod);
     queue.delete(key);
     nominator.drop(key);
-    cache.setPod(pod);
-    if (old === undefined || !isAssigned(old)) happened('AssignedPodAdd');
-    else if (!isSameToOthers(old, pod)) happened('AssignedPodUpdate');
+    const before = cache.placed(key);
+    const after = cache.setPod(pod);
+    const nodeName = pod.spec.nodeName ?? '';
+    if (old === undefined || !isAssigned(old)) happened('AssignedPodAdd', { nodeName, change: { after } });
+    if (before === undefined) return;
+    // Someone else may have bound an assumed pod to a different node.
+    if (before.nodeName !== nodeName) left(before);
+    else if (!isSameToOthers(before.info, after))
+      happened('AssignedPodUpdate', { nodeName, change: { before: before.info, after } });
+  }
+
+  function left({ nodeName, info }: Placed): void {
+    happenedOn(nodeName, ['AssignedPodDelete'], { change: { before: info } });
   }
 
   function setWaiting(old: AnyPod | undefined, pod: AnyPod): void {
@@ -129,9 +147,9 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
     const key = objectKey(pod);
     queue.delete(key);
     nominator.drop(key);
-    const hadPlace = cache.hasPod(key);
+    const placed = cache.placed(key);
     cache.removePod(key);
-    if (hadPlace) happenedOn(pod.spec.nodeName ?? '', 'AssignedPodDelete');
+    if (placed !== undefined) left(placed);
     else leftNomination(pod);
   }
 }
@@ -141,16 +159,12 @@ function isAssigned(pod: AnyPod): boolean {
 }
 
 /** Whether the fields that affect the scheduling of other pods are unchanged. */
-function isSameToOthers(old: AnyPod, pod: AnyPod): boolean {
+function isSameToOthers(before: PodInfo, after: PodInfo): boolean {
   return (
-    isTerminating(old) === isTerminating(pod) &&
-    semanticEqual(old.metadata.labels, pod.metadata.labels) &&
-    semanticEqual(old.spec.containers.map(resources), pod.spec.containers.map(resources))
+    isTerminating(before.pod) === isTerminating(after.pod) &&
+    semanticEqual(before.pod.metadata.labels, after.pod.metadata.labels) &&
+    semanticEqual(before.requests, after.requests)
   );
-}
-
-function resources(container: AnyPod['spec']['containers'][number]) {
-  return container.resources;
 }
 
 /**

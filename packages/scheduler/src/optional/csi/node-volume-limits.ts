@@ -6,6 +6,8 @@ import type { AnyPod } from '../../core/pod-info.ts';
 export const nodeVolumeLimits: FilterPlugin = {
   name: 'NodeVolumeLimits',
   wakesOn: ['NodeAdd', 'AssignedPodDelete', 'Volume'],
+  hints: { assignedPod: (_, { before }) => before !== undefined && claimNamesOf(before.pod).length > 0 },
+  isPreparedOnce: true,
   filter({ pod }, { objects }) {
     const wanted = volumesOf(pod, objects);
     if (wanted.size === 0) return undefined;

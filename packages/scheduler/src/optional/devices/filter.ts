@@ -4,6 +4,7 @@ import { type FilterPlugin, unresolvable } from '../../core/framework.ts';
 export const dynamicResources: FilterPlugin = {
   name: 'DynamicResources',
   wakesOn: ['NodeAdd', 'NodeLabel', 'NodeAllocatable', 'Device'],
+  isPreparedOnce: true,
   filter({ pod }, { objects: { devices } }) {
     const plan = devices?.planFor(pod);
     if (plan === undefined) return undefined;
