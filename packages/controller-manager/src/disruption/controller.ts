@@ -8,13 +8,20 @@
  */
 import {
   controllerOf,
+  type LabelMatcher,
   labelSelectorMatcher,
   objectKey,
   Pod,
   PodDisruptionBudget,
   semanticEqual,
 } from '@kubelab/api';
-import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
+import {
+  type ControllerDeps,
+  type ControllerSpec,
+  done,
+  indexByLabels,
+  indexBySelector,
+} from '@kubelab/client';
 import { assert, errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { CachedPod } from '../shared/pods.ts';
 import { printSelector } from '../shared/print-selector.ts';
@@ -31,6 +38,8 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
   const { client, informers, events, clock } = deps;
   const budgets = informers.of(PodDisruptionBudget);
   const pods = informers.of(Pod);
+  const podsMatching = indexByLabels(pods);
+  const budgetsOf = indexBySelector(budgets, selectorOf);
   const scaleOf = ownerScales(deps);
 
   return {
@@ -40,9 +49,7 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
       enqueueSelf(budgets, enqueue);
       onAny(pods, (pod) => {
         if (pendingDisruption(pod) !== undefined) enqueue(POD + objectKey(pod));
-        for (const budget of budgets.byNamespace(pod.metadata.namespace ?? '')) {
-          if (matches(budget, pod)) enqueue(objectKey(budget));
-        }
+        for (const budget of budgetsOf(pod)) enqueue(objectKey(budget));
       });
     },
     async reconcile(key) {
@@ -52,7 +59,7 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
       }
       const budget = budgets.get(key);
       if (budget === undefined) return done;
-      const own = pods.byNamespace(budget.metadata.namespace ?? '').filter((pod) => matches(budget, pod));
+      const own = podsMatching(budget.metadata.namespace, selectorOf(budget));
       if (own.length === 0) events.event(budget, 'Normal', 'NoPods', 'No matching pods found');
       const nowMs = clock.now();
       const { expectedCount, failure } = await expected(budget, own);
@@ -106,9 +113,6 @@ function unmanaged({ spec: { selector } }: CachedBudget): string {
 }
 
 /** A budget without a selector matches no pods; one with an empty selector matches all in its namespace. */
-function matches(budget: CachedBudget, pod: CachedPod): boolean {
-  return (
-    budget.spec.selector !== undefined &&
-    labelSelectorMatcher(budget.spec.selector).matches(pod.metadata.labels)
-  );
+function selectorOf(budget: CachedBudget): LabelMatcher {
+  return labelSelectorMatcher(budget.spec.selector);
 }

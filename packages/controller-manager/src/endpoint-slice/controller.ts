@@ -30,7 +30,7 @@ import { errorMessage } from '@kubelab/component-base';
 import type { CachedService } from '../shared/endpoint-address.ts';
 import { indexByNode } from '../shared/node-index.ts';
 import { restAfter } from '../shared/rest.ts';
-import { hasSelector, podsOfService, wakeServicesOf, watchServicesAndPods } from '../shared/service-watch.ts';
+import { hasSelector, serviceSelection } from '../shared/service-watch.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { TRIGGER_TIME, TriggerTimes } from '../shared/trigger-time.ts';
 import type { Enqueue } from '../shared/watching.ts';
@@ -47,6 +47,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
   const nodes = informers.of(Node);
   const slices = informers.of(EndpointSlice);
   const podsOn = indexByNode(pods);
+  const selection = serviceSelection(services, pods);
   const triggerTimes = new TriggerTimes();
   /** For each Service, the last reported reason why it has no topology hints, or an empty string if it has hints. */
   const reportedProblems = new Map<ObjectKey, string>();
@@ -58,7 +59,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
     name: 'endpointslice',
     workers: WORKERS,
     watch(enqueue) {
-      watchServicesAndPods(services, pods, enqueue);
+      selection.watch(enqueue);
       watchNodes(enqueue);
       const wake = (slice: CachedSlice) => serviceNameOf(slice) !== undefined && enqueue(serviceKeyOf(slice));
       slices.addHandler({
@@ -85,7 +86,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
       return done;
     }
     if (!hasSelector(service) || service.spec.type === 'ExternalName') return done;
-    const endpointPods = podsOfService(service, pods);
+    const endpointPods = selection.podsOf(service);
     const triggerTime = triggerTimes.next(key, service, endpointPods);
     const isByZones = wantsTopologyHints(service.metadata.annotations);
     const shares = isByZones ? { shares: zoneShares(nodes.list()) } : undefined;
@@ -121,7 +122,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
     };
     const wakeAll = ({ metadata }: DeepReadonly<Node>) => {
       wakeHinted();
-      for (const pod of podsOn(metadata.name)) wakeServicesOf(services, [pod], enqueue);
+      for (const pod of podsOn(metadata.name)) selection.wakeServicesOf(pod, enqueue);
     };
     nodes.addHandler({
       onAdd: wakeAll,

@@ -6,7 +6,7 @@ import { Endpoints, isStatus, objectKey, Pod, semanticEqual, Service } from '@ku
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { isHeadless, type CachedService } from '../shared/endpoint-address.ts';
 import { restAfter } from '../shared/rest.ts';
-import { hasSelector, podsOfService, watchServicesAndPods } from '../shared/service-watch.ts';
+import { hasSelector, serviceSelection } from '../shared/service-watch.ts';
 import { TRIGGER_TIME, TriggerTimes } from '../shared/trigger-time.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import { deleteSeen, isNamespaceTerminating } from '../shared/writes.ts';
@@ -23,6 +23,7 @@ export function endpointsController({ client, informers, events }: ControllerDep
   const pods = informers.of(Pod);
   const endpoints = informers.of(Endpoints);
 
+  const selection = serviceSelection(services, pods);
   const triggerTimes = new TriggerTimes();
   /**
    * The uids of Endpoints whose Service was deleted while this controller was watching. Only these are cleaned up. Other Endpoints without
@@ -40,7 +41,7 @@ export function endpointsController({ client, informers, events }: ControllerDep
           if (found !== undefined) leftOver.set(objectKey(service), found.metadata.uid);
         },
       });
-      watchServicesAndPods(services, pods, enqueue);
+      selection.watch(enqueue);
       // Requeue on every Endpoints change, even one that this controller made. An earlier pass may have read a stale cache and wrongly
       // found nothing to do.
       enqueueSelf(endpoints, enqueue);
@@ -61,7 +62,7 @@ export function endpointsController({ client, informers, events }: ControllerDep
     }
     leftOver.delete(key);
     if (!hasSelector(service) || service.spec.type === 'ExternalName') return done;
-    const endpointPods = podsOfService(service, pods);
+    const endpointPods = selection.podsOf(service);
     const triggerTime = triggerTimes.next(key, service, endpointPods);
     const { subsets, isOverCapacity } = truncate(planSubsets(service, endpointPods));
     const labels = labelsFor(service);

@@ -17,12 +17,14 @@ import {
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import { copyOf } from '../shared/objects.ts';
+import { indexByClaim } from '../shared/claim-index.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { ifFree } from '../shared/writes.ts';
 
 export function ephemeralVolumeController({ client, informers, events }: ControllerDeps): ControllerSpec {
   const pods = informers.of(Pod);
+  const podsOf = indexByClaim(pods);
   const claims = informers.of(PersistentVolumeClaim);
 
   return {
@@ -36,10 +38,7 @@ export function ephemeralVolumeController({ client, informers, events }: Control
       pods.addHandler({ onAdd: wake });
       claims.addHandler({
         // Requeue the affected pods: the deleted claim may have belonged to a pod, or may have occupied a name that a pod needs.
-        onDelete: ({ metadata: { namespace = '', name } }) => {
-          for (const pod of pods.byNamespace(namespace))
-            if (name.startsWith(`${pod.metadata.name}-`)) wake(pod);
-        },
+        onDelete: (claim) => podsOf(claim).forEach(wake),
       });
     },
     async reconcile(key) {

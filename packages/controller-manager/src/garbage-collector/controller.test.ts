@@ -198,6 +198,29 @@ test('objects of a new kind are garbage collected as soon as its CRD exists, wit
   assert.deepEqual(names(client), []);
 });
 
+test('a new CRD makes the collector read only its own API group again, until the periodic discovery', async (t) => {
+  const { client, pass } = await withNewKind(t);
+  const raw = t.mock.method(client, 'raw');
+  const groupsRead = () =>
+    raw.mock.calls.flatMap(({ arguments: [, path] }) => /^\/apis\/(.+)/.exec(path)?.[1] ?? []);
+  client.served.push({
+    ...ServiceAccount,
+    group: 'example.com',
+    apiVersion: 'example.com/v1',
+    resource: 'widgets',
+  });
+  await pass(500);
+  client.mutate(
+    CustomResourceDefinition,
+    'widgets.example.com',
+    ({ metadata }) => (metadata.labels = { a: 'b' }),
+  );
+  await pass(500);
+  assert.deepEqual(groupsRead(), ['example.com/v1', 'example.com/v1']);
+  await pass(60_000);
+  assert.ok(groupsRead().includes('apps/v1'));
+});
+
 test("deleting an owner deletes its dependents, even if the garbage collector has not listed the owner's kind yet", async (t) => {
   const { client, pass, owner } = await withNewKind(t);
   client.intercept(

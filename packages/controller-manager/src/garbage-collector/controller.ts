@@ -18,7 +18,7 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
 import { assert } from '@kubelab/component-base';
-import { discover, isNotServed, type ServedType } from '../shared/discovery.ts';
+import { DiscoveryCache, isNotServed, type ServedType } from '../shared/discovery.ts';
 import type { Cached } from '../shared/objects.ts';
 import { restAfter } from '../shared/rest.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
@@ -48,6 +48,8 @@ export function garbageCollector(
   const startMs = clock.monotonic();
   const graph = new OwnerGraph();
   const absent = new AbsentOwners();
+  const discovery = new DiscoveryCache(client);
+  let fullDiscoveryDueMs = 0;
   let served: readonly ServedType[] = [];
   let enqueue: (key: string, afterMs?: number) => void = () => undefined;
   const monitors = new Monitors(deps, {
@@ -56,7 +58,10 @@ export function garbageCollector(
     look: (uids) => {
       for (const uid of uids) enqueue(uid);
     },
-    onApiChange: () => enqueue(DISCOVERY, DISCOVERY_DELAY_MS),
+    onApiChange: (group) => {
+      discovery.forget(group);
+      enqueue(DISCOVERY, DISCOVERY_DELAY_MS);
+    },
   });
 
   return {
@@ -72,7 +77,12 @@ export function garbageCollector(
 
   async function reconcile(key: string): Promise<Result> {
     if (key === DISCOVERY) {
-      const { resources, failures } = await discover(client);
+      if (clock.monotonic() >= fullDiscoveryDueMs) {
+        discovery.forget();
+        fullDiscoveryDueMs = clock.monotonic() + DISCOVERY_PERIOD_MS;
+      }
+      const { resources, failures } = await discovery.discover();
+      for (const { groupVersion } of failures) discovery.forget(parseGroupVersion(groupVersion).group);
       // If the discovery of a group has failed, its resources probably still exist, so their monitors and known objects are kept.
       const silent = new Set(failures.map(({ groupVersion }) => groupVersion));
       const found = new Set(resources.map(qualifiedResource));
@@ -81,7 +91,8 @@ export function garbageCollector(
       );
       served = [...resources, ...kept];
       monitors.follow(served);
-      return { requeueAfterMs: failures.length > 0 ? DISCOVERY_RETRY_MS : DISCOVERY_PERIOD_MS };
+      const leftMs = Math.max(DISCOVERY_DELAY_MS, fullDiscoveryDueMs - clock.monotonic());
+      return { requeueAfterMs: failures.length > 0 ? DISCOVERY_RETRY_MS : leftMs };
     }
     const node = graph.get(key);
     if (node === undefined || node.state === 'terminating') return done;

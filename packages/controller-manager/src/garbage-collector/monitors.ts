@@ -58,8 +58,8 @@ interface MonitorsOptions {
   readonly graph: OwnerGraph;
   readonly signal: AbortSignal;
   readonly look: (uids: readonly string[]) => void;
-  /** Called when the set of served resources may have changed. */
-  readonly onApiChange: () => void;
+  /** Called when the served resources of an API group, or of any group, may have changed. */
+  readonly onApiChange: (group?: string) => void;
 }
 
 interface Monitor {
@@ -128,8 +128,9 @@ export class Monitors {
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, this.#options.signal]);
     let hasSynced = false;
-    const changed = (uids: readonly string[]) => {
-      if (EXTENDING.has(qualifiedResource(type))) onApiChange();
+    const changed = (uids: readonly string[], name?: string) => {
+      // The name of a CRD is `plural.group`, and that of an APIService is `version.group`.
+      if (EXTENDING.has(qualifiedResource(type))) onApiChange(name?.slice(name.indexOf('.') + 1));
       look(uids);
     };
     const store: ReflectorStore<KubeObject> = {
@@ -144,9 +145,9 @@ export class Monitors {
         for (const uid of gone) changed(graph.remove(uid));
         hasSynced = true;
       },
-      upsert: (object) => changed(graph.upsert(nodeOf(type, object))),
-      remove: ({ metadata }) => changed(graph.remove(metadata.uid)),
-      notServed: onApiChange,
+      upsert: (object) => changed(graph.upsert(nodeOf(type, object)), object.metadata.name),
+      remove: ({ metadata }) => changed(graph.remove(metadata.uid), metadata.name),
+      notServed: () => onApiChange(type.group),
     };
     void new Reflector(this.#deps.client, type, store, this.#deps).run(signal);
     return {

@@ -11,6 +11,7 @@ import {
   type HorizontalPodAutoscalerCondition as Condition,
   type HorizontalPodAutoscalerStatus,
   type MetricStatus,
+  type LabelMatcher,
   objectKey,
   parseLabelSelector,
   Pod,
@@ -18,7 +19,14 @@ import {
   semanticEqual,
   setCondition,
 } from '@kubelab/api';
-import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
+import {
+  type ControllerDeps,
+  type ControllerSpec,
+  done,
+  indexByLabels,
+  type ObjectKey,
+  type Result,
+} from '@kubelab/client';
 import { assert, errorMessage, rfc3339 } from '@kubelab/component-base';
 import { compareText } from '@kubelab/component-base/text';
 import type { ControllerManagerFlags } from '../flags.ts';
@@ -46,11 +54,12 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
   const { client, informers, events, clock } = deps;
   const autoscalers = informers.of(HorizontalPodAutoscaler);
   const pods = informers.of(Pod);
+  const podsMatching = indexByLabels(pods);
   const scales = new ScaleClient(client, clock);
   const metrics = new MetricsClient(client, scales);
   const histories = new Map<ObjectKey, ScalingHistory>();
   /** The selector of each autoscaler's target, used to detect pods that more than one autoscaler selects. */
-  const selectors = new Map<ObjectKey, string>();
+  const selectors = new Map<ObjectKey, LabelMatcher>();
 
   return {
     name: 'horizontalpodautoscaling',
@@ -162,8 +171,9 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
       tell(ACTIVE, 'False', 'InvalidSelector', "the HPA target's scale is missing a selector");
       return refuse('SelectorRequired', 'selector is required');
     }
-    selectors.set(key, selector);
-    const own = podsOf(namespace, selector);
+    const matcher = parseLabelSelector(selector);
+    selectors.set(key, matcher);
+    const own = podsMatching(namespace, matcher);
     const rivals = [...selectors.keys()].filter((other) => other === key || isRival(other, namespace, own));
     if (rivals.length > 1) {
       const names = rivals.toSorted(compareText).join(' ');
@@ -215,16 +225,10 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     return { replicas: best.replicas, reason: reasonOf(best, currentReplicas), statuses };
   }
 
-  function podsOf(namespace: string, selector: string): CachedPod[] {
-    const matcher = parseLabelSelector(selector);
-    return pods.byNamespace(namespace).filter((pod) => matcher.matches(pod.metadata.labels));
-  }
-
   /** Whether another autoscaler in the namespace also selects one of these pods. */
   function isRival(other: ObjectKey, namespace: string, own: readonly CachedPod[]): boolean {
-    const selector = selectors.get(other);
-    if (selector === undefined || autoscalers.get(other)?.metadata.namespace !== namespace) return false;
-    const matcher = parseLabelSelector(selector);
+    const matcher = selectors.get(other);
+    if (matcher === undefined || autoscalers.get(other)?.metadata.namespace !== namespace) return false;
     return own.some((pod) => matcher.matches(pod.metadata.labels));
   }
 

@@ -28,6 +28,7 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';
+import { indexByClaim } from '../shared/claim-index.ts';
 import type { Cached } from '../shared/objects.ts';
 import { onLatest } from '../shared/watching.ts';
 import { deleteSeen, ifFree, ifThere, patchSeen } from '../shared/writes.ts';
@@ -64,6 +65,9 @@ const WORKERS = 4;
 const UNSCHEDULED_MS = 5000;
 /** Events expire after an hour, so a pending claim repeats the event that says what it is waiting for. */
 const STILL_PENDING: Result = { requeueAfterMs: 30 * 60_000 };
+const BY_VOLUME = 'volume-name';
+const BY_CLAIM = 'claim-uid';
+const BY_RECYCLER = 'recycler';
 const CLAIM = 'claim:';
 const VOLUME = 'volume:';
 const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
@@ -83,15 +87,18 @@ export function persistentVolumeBinder(
   const storageClasses = informers.of(StorageClass);
   const nodes = informers.of(Node);
   const pods = informers.of(Pod);
+  const podsOf = indexByClaim(pods);
+  claims.addIndex(BY_VOLUME, ({ spec }) => (spec?.volumeName ? [spec.volumeName] : []));
+  volumes.addIndex(BY_CLAIM, ({ spec }) => (spec?.claimRef?.uid ? [spec.claimRef.uid] : []));
+  volumes.addIndex(BY_RECYCLER, (volume) => [recyclerName(volume)]);
   const view = {
     volume: (name: string) => volumes.get(name),
     volumes: () => volumes.list(),
     storageClass: (name: string) => storageClasses.get(name),
     storageClasses: () => storageClasses.list(),
-    unscheduledUsers: ({ metadata: { namespace = '', name } }: CachedClaim) =>
-      pods
-        .byNamespace(namespace)
-        .filter((pod) => !pod.spec.nodeName && !isPodTerminal(pod) && claimNamesOf(pod).includes(name))
+    unscheduledUsers: (claim: CachedClaim) =>
+      podsOf(claim)
+        .filter((pod) => !pod.spec.nodeName && !isPodTerminal(pod))
         .map(({ metadata }) => metadata.name),
   };
 
@@ -108,8 +115,8 @@ export function persistentVolumeBinder(
         if (name === undefined) wakeOpenClaims();
         else enqueue(`${CLAIM}${namespace}/${name}`);
         // A claim may name this volume although the claimRef was removed or changed.
-        for (const claim of claims.list())
-          if (claim.spec?.volumeName === volume.metadata.name) enqueue(CLAIM + objectKey(claim));
+        for (const claim of claims.byIndex(BY_VOLUME, volume.metadata.name))
+          enqueue(CLAIM + objectKey(claim));
       };
       const wakeClaim = (claim: CachedClaim) => {
         enqueue(CLAIM + objectKey(claim));
@@ -121,8 +128,8 @@ export function persistentVolumeBinder(
         onUpdate: (_old, claim) => wakeClaim(claim),
         onDelete: (claim) => {
           wakeClaim(claim);
-          for (const volume of volumes.list())
-            if (volume.spec?.claimRef?.uid === claim.metadata.uid) enqueue(VOLUME + volume.metadata.name);
+          for (const volume of volumes.byIndex(BY_CLAIM, claim.metadata.uid))
+            enqueue(VOLUME + volume.metadata.name);
         },
       });
       storageClasses.addHandler({ onAdd: wakeOpenClaims, onUpdate: wakeOpenClaims });
@@ -136,7 +143,7 @@ export function persistentVolumeBinder(
         },
       });
       const wakeRecycled = (pod: Cached<Pod>) => {
-        const volume = volumes.list().find((one) => recyclerName(one) === pod.metadata.name);
+        const [volume] = volumes.byIndex(BY_RECYCLER, pod.metadata.name);
         if (volume !== undefined) enqueue(VOLUME + volume.metadata.name);
       };
       pods.addHandler({

@@ -125,3 +125,37 @@ test("quota usage drops when an update lowers an object's requests or moves it o
   );
   assert.deepEqual(await usedAfter(modified('silver'), 'gold'), ['0']);
 });
+
+test('the more pods a quota counts, the more deletions share one recount', async (t) => {
+  const signal = new AbortController();
+  const { client, pass, stop } = await startHarness(
+    (deps) => [resourceQuotaController(deps, signal.signal)],
+    {
+      prepare(fake) {
+        fake.seed(ResourceQuota, {
+          metadata: { name: 'q', namespace: 'team' },
+          spec: { hard: { pods: '5000' } },
+        });
+        for (let index = 0; index < 2000; index++) fake.seed(Pod, pod(`p-${index}`, '1Mi'));
+      },
+    },
+  );
+  t.after(() => {
+    stop();
+    signal.abort();
+  });
+  await pass(3000);
+  const discoveries = t.mock.method(client, 'raw');
+  client.actions.length = 0;
+  for (let index = 0; index < 8; index++) {
+    await client.delete(Pod, { namespace: 'team', name: `p-${index}` });
+    await pass(250);
+  }
+  await pass(2000);
+  assert.deepEqual(client.objects(ResourceQuota)[0]?.status?.used, { pods: '1992' });
+  const recounts = client.actions.filter(
+    ({ verb, resource }) => verb === 'list' && resource === 'resourcequotas',
+  );
+  assert.ok(recounts.length <= 4, `${recounts.length} recounts`);
+  assert.equal(discoveries.mock.callCount(), 0);
+});

@@ -26,7 +26,8 @@ import {
   splitKey,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
-import { discover, objectsOf } from '../shared/discovery.ts';
+import { type Discovery, discover, objectsOf } from '../shared/discovery.ts';
+import { restAfterListing } from '../shared/rest.ts';
 import { UsageMonitors } from './monitors.ts';
 
 /** Deletions often come in bursts, so wait this long and recount once. */
@@ -44,6 +45,8 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
   const { client, informers, clock } = deps;
   const quotas = informers.of(ResourceQuota);
   const pods = informers.of(Pod);
+  /** The last discovery, while it is known to work. */
+  let discovered: { readonly discovery: Discovery; readonly atMs: number } | undefined;
   let countAgain: (namespace: string) => void = () => undefined;
   let countAllAgain: () => void = () => undefined;
   /** A fingerprint of the object's usage and scopes for the quotas in its namespace. A change triggers a recount. */
@@ -56,7 +59,10 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
   const monitors = new UsageMonitors(deps, signal, {
     footprint,
     onChange: (namespace) => countAgain(namespace),
-    onNotServed: () => countAllAgain(),
+    onNotServed: () => {
+      discovered = undefined;
+      countAllAgain();
+    },
   });
 
   return {
@@ -100,14 +106,18 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
       monitors.follow(counted);
       let used = zeroes(hard);
       let failure: unknown;
+      let listedCount = 0;
       for (const type of counted) {
         try {
           const related = type.group === ResourceClaim.group ? await relatedObjects(namespace) : undefined;
-          for await (const item of objectsOf(client, type, namespace))
+          for await (const item of objectsOf(client, type, namespace)) {
+            listedCount++;
             if (isInScope(quota, type, item))
               used = addLists(used, maskList(quotaUsage(type, item, clock.now(), related), names));
+          }
         } catch (error) {
           failure = error;
+          discovered = undefined;
           unknown.push(...quotaNamesOf(type, names));
         }
       }
@@ -121,7 +131,7 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
         await client.updateStatus(ResourceQuota, { ...quota, status });
       if (failure !== undefined) throw failure;
       if (!semanticEqual(quota.status?.hard ?? {}, hard)) return { requeueAfterMs: RECOUNT_MS };
-      return { requeueAfterMs: unserved.length > 0 ? REDISCOVER_MS : RESYNC_MS };
+      return restAfterListing(listedCount, unserved.length > 0 ? REDISCOVER_MS : RESYNC_MS);
     },
   };
 
@@ -135,22 +145,33 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
     };
   }
 
-  /**
-   * Finds the API resources that a quota's resource names refer to. In the result, `unserved` lists the `count/…` names that match no API
-   * resource. `unknown` lists the names whose API group failed discovery.
-   */
+  /** Reuses a recent discovery if it has every resource that the quota names. */
   async function resolve(names: readonly string[]) {
-    const { resources, failures } = await discover(client);
-    const counted = resources.filter(
-      (type) => type.namespaced && type.verbs.has('list') && quotaNamesOf(type, names).length > 0,
-    );
-    const matched = new Set(counted.flatMap((type) => quotaNamesOf(type, names)));
-    const failed = failures.map(({ groupVersion }) => parseGroupVersion(groupVersion).group);
-    const groupOf = (name: string) => /^count\/[^.]+\.(.+)$/.exec(name)?.[1] ?? '';
-    const unknown = names.filter((name) => !matched.has(name) && failed.includes(groupOf(name)));
-    const unserved = names.filter((name) => !matched.has(name) && name.startsWith('count/'));
-    return { counted, unserved: [...unserved, ...unknown], unknown };
+    const atMs = clock.monotonic();
+    if (discovered !== undefined && atMs - discovered.atMs < REDISCOVER_MS) {
+      const found = resourcesFor(names, discovered.discovery);
+      if (found.unserved.length === 0) return found;
+    }
+    const discovery = await discover(client);
+    discovered = discovery.failures.length === 0 ? { discovery, atMs } : undefined;
+    return resourcesFor(names, discovery);
   }
+}
+
+/**
+ * Finds the API resources that a quota's resource names refer to. In the result, `unserved` lists the `count/…` names that match no API
+ * resource. `unknown` lists the names whose API group failed discovery.
+ */
+function resourcesFor(names: readonly string[], { resources, failures }: Discovery) {
+  const counted = resources.filter(
+    (type) => type.namespaced && type.verbs.has('list') && quotaNamesOf(type, names).length > 0,
+  );
+  const matched = new Set(counted.flatMap((type) => quotaNamesOf(type, names)));
+  const failed = failures.map(({ groupVersion }) => parseGroupVersion(groupVersion).group);
+  const groupOf = (name: string) => /^count\/[^.]+\.(.+)$/.exec(name)?.[1] ?? '';
+  const unknown = names.filter((name) => !matched.has(name) && failed.includes(groupOf(name)));
+  const unserved = names.filter((name) => !matched.has(name) && name.startsWith('count/'));
+  return { counted, unserved: [...unserved, ...unknown], unknown };
 }
 
 function zeroes(hard: ResourceList): Record<string, string> {

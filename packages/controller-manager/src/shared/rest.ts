@@ -17,3 +17,11 @@ export function restAfter(podCount: number, requeueAfterMs?: number): Result {
     ...(podCount >= PODS_MIN && { restMs: podCount / PODS_PER_MS }),
   };
 }
+
+/** Reading an object from the API server costs about this many times as much as handling a cached one. */
+const LIVE_COST = 10;
+
+/** Like `restAfter`, for a reconcile that has listed `objectCount` objects from the API server. */
+export function restAfterListing(objectCount: number, requeueAfterMs?: number): Result {
+  return restAfter(objectCount < PODS_MIN ? 0 : objectCount * LIVE_COST, requeueAfterMs);
+}

@@ -63,3 +63,34 @@ test('a deleted VolumeAttributesClass is kept while a claim uses it', async (t) 
   await pass(1000);
   assert.equal(client.objects(VolumeAttributesClass).length, 0);
 });
+
+test('claims that are deleted together share one live list of pods, which finds a pod that the cache lacks', async (t) => {
+  const names = Array.from({ length: 30 }, (_, index) => `data-${index}`);
+  const { client, pass, stop } = await startHarness((deps) => [claimProtectionController(deps)], {
+    prepare(fake) {
+      const finalizers = ['kubernetes.io/pvc-protection'];
+      for (const name of names)
+        fake.seed(PersistentVolumeClaim, { metadata: { name, namespace: 'default', finalizers }, spec: {} });
+      for (let index = 0; index < 200; index++)
+        fake.seed(Pod, {
+          metadata: { name: `other-${index}`, namespace: 'default' },
+          spec: { containers: [] },
+        });
+    },
+  });
+  t.after(stop);
+  const list = client.list.bind(client);
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data-7' } }];
+  const unseen = { metadata: { name: 'unseen' }, spec: { nodeName: 'node-1', volumes } };
+  const lists = t.mock.method(client, 'list', async (...args: Parameters<typeof list>) => {
+    const found = await list(...args);
+    return { ...found, items: [...found.items, unseen] };
+  });
+  for (const name of names) await client.delete(PersistentVolumeClaim, { namespace: 'default', name });
+  await pass(1000);
+  assert.deepEqual(
+    client.objects(PersistentVolumeClaim).map(({ metadata }) => metadata.name),
+    ['data-7'],
+  );
+  assert.ok(lists.mock.callCount() <= 4, `${lists.mock.callCount()} lists`);
+});

@@ -17,39 +17,53 @@ import {
   VolumeAttributesClass,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type KubeClient } from '@kubelab/client';
+import { indexByClaim } from '../shared/claim-index.ts';
 import type { Cached } from '../shared/objects.ts';
-import { enqueueSelf, onAny } from '../shared/watching.ts';
+import { restAfterListing } from '../shared/rest.ts';
+import { enqueueSelf, onAny, onLatest } from '../shared/watching.ts';
 import { ifThere } from '../shared/writes.ts';
 
+const WAITING = 'waiting-for-release';
 const CLAIM_FINALIZER = 'kubernetes.io/pvc-protection';
 const VOLUME_FINALIZER = 'kubernetes.io/pv-protection';
 const CLASS_FINALIZER = 'kubernetes.io/vac-protection';
 
+/** The queue's keys are namespaces, so that one live list of pods serves all of a namespace's deleted claims. */
 export function claimProtectionController({ client, informers }: ControllerDeps): ControllerSpec {
   const claims = informers.of(PersistentVolumeClaim);
   const pods = informers.of(Pod);
+  const podsOf = indexByClaim(pods);
+  const isWaiting = (claim?: Cached<PersistentVolumeClaim>) =>
+    claim !== undefined && isTerminating(claim) && isProtected(claim, CLAIM_FINALIZER);
+  claims.addIndex(WAITING, (claim) => (isWaiting(claim) ? [claim.metadata.namespace ?? ''] : []));
+  const seemsUnused = (claim: Cached<PersistentVolumeClaim>) =>
+    !podsOf(claim).some((pod) => isUser(pod, claim.metadata.name));
   return {
     name: 'pvc-protection-controller',
     workers: 2,
     watch(enqueue) {
-      enqueueSelf(claims, enqueue);
+      onLatest(claims, (claim) => isWaiting(claim) && enqueue(claim.metadata.namespace ?? ''));
       onAny(pods, (pod) => {
-        for (const name of claimNamesOf(pod)) {
-          const key = `${pod.metadata.namespace}/${name}`;
-          if (claims.get(key)?.metadata.deletionTimestamp !== undefined) enqueue(key);
-        }
+        const { namespace = '' } = pod.metadata;
+        if (claimNamesOf(pod).some((name) => isWaiting(claims.get(`${namespace}/${name}`))))
+          enqueue(namespace);
       });
     },
-    async reconcile(key) {
-      const claim = claims.get(key);
-      if (claim === undefined || !isTerminating(claim) || !isProtected(claim, CLAIM_FINALIZER)) return done;
-      const { namespace = '', name } = claim.metadata;
-      const uses = (pod: Cached<Pod>) => isUser(pod, name);
-      if (pods.byNamespace(namespace).some(uses)) return done;
-      // List the pods from the API server, because a pod that uses this claim may not be in the cache yet.
+    async reconcile(namespace) {
+      const candidates = claims.byIndex(WAITING, namespace).filter(seemsUnused);
+      if (candidates.length === 0) return done;
+      // List the pods from the API server, because a pod that uses a claim may not be in the cache yet. The
+      // list only counts for claims that were deleted before it was requested.
       const { items } = await client.list(Pod, { namespace });
-      if (!items.some(uses)) await release(client, PersistentVolumeClaim, claim, CLAIM_FINALIZER);
-      return done;
+      const used = new Set(items.flatMap((pod) => claimNamesOf(pod).filter((name) => isUser(pod, name))));
+      const failures: unknown[] = [];
+      for (const claim of candidates)
+        if (!used.has(claim.metadata.name) && seemsUnused(claim))
+          await release(client, PersistentVolumeClaim, claim, CLAIM_FINALIZER).catch((error: unknown) =>
+            failures.push(error),
+          );
+      if (failures.length > 0) throw failures[0];
+      return restAfterListing(items.length);
     },
   };
 }
