@@ -94,3 +94,30 @@ test("an entry's cached labels and protobuf match its current JSON", () => {
     }),
   );
 });
+
+test('a change is offered only to the watches of its key, label or namespace, and none misses an event', () => {
+  fc.assert(
+    fc.property(changes, (given) => {
+      const cache = new ResourceCache();
+      const open = (filter: WatchFilter) => cache.watchFromNow(0, filter, { wantsBookmarks: false });
+      const matches = ({ labels }: CacheEntry) => labels['step'] === 'a';
+      const pairs = [
+        [open({ keyPrefix: '', label: 'step=a', matches }), open({ keyPrefix: '', matches })],
+        [open({ keyPrefix: 'ns/', label: 'step=a', matches }), open({ keyPrefix: 'ns/', matches })],
+        [
+          open({ keyPrefix: 'ns/', key: 'ns/p', matches }),
+          open({ keyPrefix: '', matches: (entry) => entry.key === 'ns/p' && matches(entry) }),
+        ],
+      ] as const;
+      let offerCount = 0;
+      for (const unrelated of [{ label: 'step=z' }, { key: 'ns/z' }, { keyPrefix: 'other/' }])
+        open({ keyPrefix: 'ns/', matches, ...unrelated }).offer = () => void offerCount++;
+      for (const [i, { op, key, step }] of given.entries()) {
+        if (op === 'delete') cache.delete(key, i + 1, 0);
+        else cache.put(key, i + 1, stored(step), 0);
+        for (const [narrow, wide] of pairs) assert.deepEqual(narrow.take(), wide.take());
+      }
+      assert.equal(offerCount, 0);
+    }),
+  );
+});

@@ -8,14 +8,15 @@ import { Change, type WatchEnd, Watcher, type WatchFilter } from './watcher.ts';
 export type IndexFunction = (object: KubeObject) => readonly string[];
 
 const SAMPLES_MAX = 10;
-const EVERY_CHANGE = '';
+/** Topics that only group watches. Unlike indexes, they take no memory for each object. */
+const [KEY, PREFIX, LABEL, ANY_LABEL] = [':key', ':prefix', ':label', ':any-label'];
 
 /** Caches all objects of one resource as of the latest event, and tracks the resource's open watches. */
 export class ResourceCache {
   readonly #entries = new Map<string, CacheEntry>();
   readonly #keys = new SortedKeys();
   readonly #watchers = new Set<Watcher>();
-  /** The watchers from `#watchers`, grouped by topic (an index value, such as a node name). Watchers without a topic share one group. */
+  /** The watchers from `#watchers`, grouped by the topics that `topicsOfWatch` returns. */
   readonly #watchersByTopic = new Map<string, Set<Watcher>>();
   readonly #indexFunctions = new Map<string, IndexFunction>();
   /** A topic is one value of one index: `spec.nodeName=node-1`. */
@@ -26,6 +27,8 @@ export class ResourceCache {
   readonly #unreadable = new Map<string, string>();
   /** Entries that this server has written, but whose watch events have not arrived yet. */
   readonly #written = new Map<string, CacheEntry>();
+  /** True if a value has been unreadable, because the history has no event for that. */
+  #hasGaps = false;
   #version = 0;
   readonly #log: Logger;
 
@@ -71,9 +74,14 @@ export class ResourceCache {
     return this.#history.floor;
   }
 
-  /** Returns true if nothing has changed since `revision`. Returns false if the history no longer goes back that far. */
-  isUnchangedSince(revision: number): boolean {
-    return this.#history.since(revision)?.length === 0;
+  /**
+   * Returns the state at `revision` of each key that has changed since then, which is undefined for a new key.
+   * Returns undefined if the history cannot tell.
+   */
+  changedSince(revision: number): ReadonlyMap<string, CacheEntry | undefined> | undefined {
+    const events = this.#history.since(revision);
+    if (events === undefined || (this.#hasGaps && events.length > 0)) return undefined;
+    return new Map(events.toReversed().map(({ entry, previous }) => [entry.key, previous]));
   }
 
   /** Returns the entries whose keys start with `prefix`, sorted by key. */
@@ -100,6 +108,7 @@ export class ResourceCache {
     this.#version++;
     this.#entries.clear();
     this.#unreadable.clear();
+    this.#hasGaps = false;
     this.#written.clear();
     this.#keysByTopic.clear();
     this.#topicsByKey.clear();
@@ -125,6 +134,7 @@ export class ResourceCache {
     }
     this.#version++;
     this.#unreadable.set(key, reason);
+    this.#hasGaps = true;
     this.closeWatchers('expired');
   }
 
@@ -219,15 +229,14 @@ export class ResourceCache {
   }
 
   #open(options: Omit<ConstructorParameters<typeof Watcher>[0], 'onClose'>): Watcher {
-    const { indexed } = options.filter;
-    const topic = indexed === undefined ? EVERY_CHANGE : topicOf(indexed.index, indexed.value);
+    const topics = topicsOfWatch(options.filter);
     const onClose = (closed: Watcher) => {
       this.#watchers.delete(closed);
-      removeFrom(this.#watchersByTopic, topic, closed);
+      for (const topic of topics) removeFrom(this.#watchersByTopic, topic, closed);
     };
     const watcher = new Watcher({ ...options, onClose });
     this.#watchers.add(watcher);
-    addTo(this.#watchersByTopic, topic, watcher);
+    for (const topic of topics) addTo(this.#watchersByTopic, topic, watcher);
     return watcher;
   }
 
@@ -235,11 +244,26 @@ export class ResourceCache {
     this.#version++;
     this.#history.push(event);
     const change = new Change(event);
-    for (const topic of new Set(event.topics).add(EVERY_CHANGE))
+    for (const topic of this.#topicsOfChange(event))
       for (const watcher of this.#watchersByTopic.get(topic) ?? []) this.#offer(watcher, change);
     event.previous?.release();
     // Free the parsed object, because the server rarely reads an object again before its next change.
     event.entry.releaseObject();
+  }
+
+  /** Returns the topics of the watches that may select the object before or after the change. */
+  #topicsOfChange({ entry, previous, topics: indexed }: CacheEvent): Set<string> {
+    const topics = new Set(indexed).add(topicOf(KEY, entry.key));
+    for (const prefix of entry.namespace === '' ? [''] : ['', `${entry.namespace}/`]) {
+      topics.add(topicOf(PREFIX, prefix));
+      // Reading the labels may parse the object, so only do it if a watch needs them.
+      if (!this.#watchersByTopic.has(topicOf(ANY_LABEL, prefix))) continue;
+      const both = contain(this.#log, 'indexing', () => [entry.labels, previous?.labels ?? {}]);
+      if (both === undefined) topics.add(topicOf(ANY_LABEL, prefix));
+      for (const [key, value] of both?.flatMap((labels) => Object.entries(labels)) ?? [])
+        topics.add(topicOf(LABEL, `${prefix} ${key}=${value}`));
+    }
+    return topics;
   }
 
   /** If a watch's selectors cannot be evaluated for an object, only that watch ends. */
@@ -271,6 +295,14 @@ export class ResourceCache {
     for (const topic of topics) removeFrom(this.#keysByTopic, topic, key);
     return topics;
   }
+}
+
+/** Returns the most selective topic that all objects of the watch have. A watch by label also gets `ANY_LABEL`. */
+function topicsOfWatch({ key, indexed, label, keyPrefix }: WatchFilter): string[] {
+  if (key !== undefined) return [topicOf(KEY, key)];
+  if (indexed !== undefined) return [topicOf(indexed.index, indexed.value)];
+  if (label === undefined) return [topicOf(PREFIX, keyPrefix)];
+  return [topicOf(LABEL, `${keyPrefix} ${label}`), topicOf(ANY_LABEL, keyPrefix)];
 }
 
 function topicOf(index: string, value: string): string {

@@ -42,7 +42,7 @@ export class RefusedWatch implements EventSource {
 }
 
 export interface WatchFilter {
-  /** A key prefix such as `default/`. It is checked before the selectors, because that is cheaper. */
+  /** A namespace's key prefix such as `default/`, or an empty string. It is checked before the selectors, because that is cheaper. */
   readonly keyPrefix: string;
   /** The complete key, if the watch is for one object. */
   readonly key?: string | undefined;
@@ -50,6 +50,8 @@ export interface WatchFilter {
    * Set if the watch selects a single value of an index, such as one `spec.nodeName`. The cache uses the index to skip all other objects.
    */
   readonly indexed?: { readonly index: string; readonly value: string } | undefined;
+  /** A label that every selected object has, as `key=value`. The cache skips changes of other objects. */
+  readonly label?: string | undefined;
   matches(entry: CacheEntry): boolean;
 }
 

@@ -29,14 +29,13 @@ export function withCondition(status: Status | undefined, condition: Condition, 
 
 /**
  * Computes a CRD's status: its accepted names, and whether it is established. If two CRDs want the same name, the one that already has it
- * keeps it. `others` are the other CRDs in the group.
+ * keeps it. `taken` are the accepted names of the other CRDs in the group.
  */
 export function planStatus(
   crd: CustomResourceDefinition,
-  others: readonly CustomResourceDefinition[],
+  taken: readonly CustomResourceDefinitionNames[],
   now: string,
 ): Status {
-  const taken = others.map(({ status }) => status?.acceptedNames).filter((names) => names !== undefined);
   const resources = new Set(
     taken.flatMap((names) => [names.plural, names.singular ?? '', ...(names.shortNames ?? [])]),
   );

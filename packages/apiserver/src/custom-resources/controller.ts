@@ -26,13 +26,20 @@ export interface CustomResourcesDeps {
   readonly callWebhook: CallWebhook;
 }
 
+interface Seen {
+  readonly entry: CacheEntry;
+  readonly group: string;
+  /** Kept here so that finding name conflicts parses no other CRD, whose schemas may be large. */
+  readonly acceptedNames: CustomResourceDefinition['spec']['names'] | undefined;
+}
+
 export class CustomResources {
   readonly #deps: CustomResourcesDeps;
   readonly #definition: ServedResource;
   readonly #cache: ResourceCache;
   readonly #cleanup: Cleanup;
   /** The CRDs as of the last check, used to find what has changed. */
-  readonly #seen = new Map<string, { readonly entry: CacheEntry; readonly group: string }>();
+  readonly #seen = new Map<string, Seen>();
   /** Definitions whose status has to be checked. */
   readonly #pending = new Set<string>();
   /** CRDs with a name conflict. They are checked again when another CRD in their group changes. */
@@ -103,7 +110,7 @@ export class CustomResources {
   #note(entry: CacheEntry): string {
     const crd = entry.object as CustomResourceDefinition;
     const { name } = entry;
-    this.#seen.set(name, { entry, group: crd.spec.group });
+    this.#seen.set(name, { entry, group: crd.spec.group, acceptedNames: crd.status?.acceptedNames });
     this.#pending.add(name);
     const include = (set: Set<string>, isIn: boolean): unknown => (isIn ? set.add(name) : set.delete(name));
     include(this.#conflicted, conditionOf(crd, 'NamesAccepted')?.status !== 'True');
@@ -187,11 +194,10 @@ export class CustomResources {
   }
 
   #statusOf(crd: CustomResourceDefinition): NonNullable<CustomResourceDefinition['status']> {
-    const others = this.#cache
-      .list()
-      .map(({ object }) => object as CustomResourceDefinition)
-      .filter(({ metadata, spec }) => spec.group === crd.spec.group && metadata.name !== crd.metadata.name);
-    return planStatus(crd, others, rfc3339(this.#deps.objects.clock.now()));
+    const taken = [...this.#seen].flatMap(([name, { group, acceptedNames }]) =>
+      group === crd.spec.group && name !== crd.metadata.name ? (acceptedNames ?? []) : [],
+    );
+    return planStatus(crd, taken, rfc3339(this.#deps.objects.clock.now()));
   }
 
   #storedAs(crd: CustomResourceDefinition): ServedResource | undefined {

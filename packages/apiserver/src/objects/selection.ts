@@ -32,9 +32,11 @@ export function selectionOf(
 ): Selection {
   const keyPrefix = resource.namespaced && namespace !== '' ? `${namespace}/` : '';
   const labels = selectors.labelSelector === '' ? undefined : parseLabelSelector(selectors.labelSelector);
+  const label = labels?.exactLabels[0];
   if (selectors.fieldSelector === '') {
     return {
       keyPrefix,
+      label,
       isNarrowed: labels !== undefined,
       matches: (entry) => labelsMatch(labels, entry),
     };
@@ -54,6 +56,7 @@ export function selectionOf(
     matchesView: needsView ? fieldsMatch : undefined,
     keyPrefix,
     key,
+    label,
     isNarrowed: true,
     indexed: node ? { index: BY_NODE, value: node } : undefined,
     matches: (entry) => labelsMatch(labels, entry) && (needsView || fieldsMatch(entry)),

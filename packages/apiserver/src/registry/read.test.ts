@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { Objects } from '../objects/objects.ts';
 import { Harness } from '../testing/harness.ts';
 
 const NAMESPACES = '/api/v1/namespaces';
@@ -86,4 +87,51 @@ test('unsupported methods, paths and formats get the status codes of Kubernetes'
   assert.equal((await api.ask(`HEAD ${NAMESPACES}`)).code, 405);
   assert.equal((await api.ask(`GET ${NAMESPACES}/default/bindings/a`)).code, 404);
   assert.equal((await api.ask('GET /api', { headers: { accept: 'application' } })).code, 406);
+});
+
+test('later pages show the objects as they were at the first page, without reading them from etcd', async (t) => {
+  const path = '/api/v1/namespaces/kube-public/configmaps';
+  const make = (name: string, app = 'web') => api.make(path, { metadata: { name, labels: { app } } });
+  const relabel = (name: string, app: string) =>
+    api.ask(`PATCH ${path}/${name}`, {
+      body: { metadata: { labels: { app } } },
+      type: 'application/merge-patch+json',
+    });
+  const list = async (query = '') => (await api.ask(`GET ${path}?labelSelector=app%3Dweb${query}`)).json;
+  for (const name of ['a', 'b', 'c', 'd', 'f']) await make(name);
+  await make('g', 'other');
+  const { items } = await list();
+  const pages = [await list('&limit=2')];
+  await api.ask(`DELETE ${path}/c`);
+  await make('c');
+  await api.ask(`DELETE ${path}/f`);
+  await make('e');
+  await relabel('d', 'other');
+  await relabel('g', 'web');
+  const ranges = t.mock.method(Objects.prototype, 'rangeAt');
+  for (let next; (next = pages.at(-1).metadata.continue); )
+    pages.push(await list(`&limit=2&continue=${next}`));
+  assert.deepEqual(
+    pages.flatMap((page) => page.items),
+    items,
+  );
+  // Each page reads one key, to learn whether the revision has been compacted.
+  for (const {
+    arguments: [, { from, to }],
+  } of ranges.mock.calls)
+    assert.equal(to, `${from}\0`);
+});
+
+test('a table list has the same rows as the tables of its objects, with their managed fields', async () => {
+  const headers = { accept: 'application/json;as=Table;g=meta.k8s.io;v=v1' };
+  const { metadata } = await api.make(NAMESPACES, { metadata: { name: 'b', labels: { a: 'b' } } });
+  const { rows } = (await api.ask(`GET ${NAMESPACES}`, { headers })).json;
+  const single = (await api.ask(`GET ${NAMESPACES}/b`, { headers })).json.rows[0];
+  const row = rows.find(({ cells }: { cells: string[] }) => cells[0] === 'b');
+  assert.ok(metadata.managedFields.length > 0);
+  // The last cell is the age.
+  assert.deepEqual(
+    { ...row, cells: row.cells.slice(0, -1) },
+    { ...single, cells: single.cells.slice(0, -1) },
+  );
 });

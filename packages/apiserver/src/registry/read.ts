@@ -81,14 +81,27 @@ interface PageRequest {
   readonly sinceMs: number;
 }
 
-/** Reads one page of a list from the cache. Call this only if the cached objects have not changed since `at.revision`. */
-async function pageNow(call: Call, objects: Objects, at: PageRequest): Promise<Outcome> {
+/** Reads one page of a list from the cache. `changed` has the state at `at.revision` of the objects that have changed since. */
+async function pageNow(
+  call: Call,
+  objects: Objects,
+  at: PageRequest,
+  changed?: ReadonlyMap<string, CacheEntry | undefined>,
+): Promise<Outcome> {
   const { selection, start } = at;
   refuseUnreadable(objects.of(call.resource).unreadableUnder(selection.key ?? selection.keyPrefix));
+  const isSelected = (entry: CacheEntry) =>
+    entry.key >= start && entry.key.startsWith(selection.keyPrefix) && selection.matches(entry);
   const found = candidates(call, objects, selection).filter(
-    (entry) => entry.key >= start && selection.matches(entry),
+    (entry) => !changed?.has(entry.key) && isSelected(entry),
   );
-  return page(await selectedViews(call, selection, found), at);
+  const earlier = [...(changed?.values() ?? [])].filter((entry) => entry !== undefined).filter(isSelected);
+  const all = earlier.length === 0 ? found : [...found, ...earlier].sort(byKey);
+  return page(await selectedViews(call, selection, all), at);
+}
+
+function byKey(a: CacheEntry, b: CacheEntry): number {
+  return a.key < b.key ? -1 : 1;
 }
 
 async function selectedViews(
@@ -107,7 +120,7 @@ function candidates(call: Call, objects: Objects, selection: Selection): CacheEn
   return cache
     .byIndex(selection.indexed.index, selection.indexed.value)
     .filter((entry) => entry.key.startsWith(selection.keyPrefix))
-    .toSorted((a, b) => (a.key < b.key ? -1 : 1));
+    .toSorted(byKey);
 }
 
 function page(found: readonly CacheEntry[], { options, selection, revision, sinceMs }: PageRequest): Outcome {
@@ -123,21 +136,22 @@ function page(found: readonly CacheEntry[], { options, selection, revision, sinc
 }
 
 /**
- * Reads a page at an exact revision. Usually the resource has not changed since then, and the cache can be used. Otherwise the page is read
+ * Reads a page at an exact revision. Usually the cache's history still has the changes since then. Otherwise the page is read
  * from etcd, which keeps the revision until it is compacted.
  */
 async function pageAt(call: Call, objects: Objects, at: PageRequest): Promise<Outcome> {
   const { selection, options, revision, start } = at;
   const to = selection.keyPrefix === '' ? '\u{10ffff}' : prefixEnd(selection.keyPrefix);
-  const isCached = () =>
-    objects.cache.isSynced &&
-    objects.cache.revision >= revision &&
-    objects.of(call.resource).isUnchangedSince(revision);
+  const changesInCache = () =>
+    objects.cache.isSynced && objects.cache.revision >= revision
+      ? objects.of(call.resource).changedSince(revision)
+      : undefined;
   try {
     // Read from etcd even if the cache has the data, because only etcd knows whether the revision is compacted. The resource may change
     // during that read, so check the cache again afterwards.
-    if (isCached()) await objects.rangeAt(call.resource, { from: start, to: `${start}\0`, revision });
-    if (isCached()) return await pageNow(call, objects, at);
+    if (changesInCache()) await objects.rangeAt(call.resource, { from: start, to: `${start}\0`, revision });
+    const changed = changesInCache();
+    if (changed) return await pageNow(call, objects, at, changed);
     // Read one extra entry to find where the next page starts. With a selector, the whole range has to be read.
     const limit = options.limit > 0 && !selection.isNarrowed ? options.limit + 1 : undefined;
     const { entries, count } = await objects.rangeAt(call.resource, { from: start, to, revision, limit });

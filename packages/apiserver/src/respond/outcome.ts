@@ -95,6 +95,13 @@ async function respondList(
       return text(200, metadataList(objects, meta, output.version), projection);
     }
     case 'table':
+      // A custom resource's columns may read its managed fields.
+      if (
+        output.format === 'json' &&
+        includeObjectOf(projection.query) === 'Metadata' &&
+        resource.rules.isCustom !== true
+      )
+        return body(200, output.contentType, tableBytes(entries, meta, projection));
       return text(200, table(entries, meta, projection), projection);
   }
 }
@@ -138,6 +145,8 @@ function oneBuffer(parts: readonly Buffer[]): Buffer {
 const COMMA = Buffer.from(',');
 const FIRST_ITEM = Buffer.from('{');
 const NEXT_ITEM = Buffer.from(',{');
+/** Closes a table row's metadata, its object, and the row. */
+const ROW_END = Buffer.from('}}}');
 const LIST_END = Buffer.from(']}');
 
 function table(entries: readonly CacheEntry[], meta: ListMeta, projection: Projection): object {
@@ -151,6 +160,31 @@ function table(entries: readonly CacheEntry[], meta: ListMeta, projection: Proje
     nowMs: projection.nowMs(),
   });
   return tableAs(made, projection);
+}
+
+/** Builds a table's JSON without parsing the managed fields, which are most of the metadata in its rows. */
+function tableBytes(
+  entries: readonly CacheEntry[],
+  meta: ListMeta,
+  projection: Projection,
+): Buffer | LargeBody {
+  const managedFields = new Map<unknown, Buffer | undefined>();
+  const objects = entries.map((entry) => {
+    const object = entry.copy();
+    if (!projection.omitsManagedFields) managedFields.set(object.metadata, entry.managedFields);
+    return object;
+  });
+  const made = tableOf(projection.resource, objects, { listMeta: { ...meta }, nowMs: projection.nowMs() });
+  const { rows, ...head } = tableAs(made, projection);
+  const parts: Uint8Array[] = [Buffer.from(`${JSON.stringify(head).slice(0, -1)},"rows":[`)];
+  for (const [index, { cells, conditions, object }] of rows.entries()) {
+    const row = `${index > 0 ? ',' : ''}${JSON.stringify({ cells, conditions, object })}`;
+    const managed = managedFields.get((object as KubeObject).metadata);
+    if (managed === undefined) parts.push(Buffer.from(row));
+    else parts.push(Buffer.from(`${row.slice(0, -ROW_END.length)},"managedFields":`), managed, ROW_END);
+  }
+  parts.push(LIST_END);
+  return bodyOfParts(parts);
 }
 
 function text(code: number, object: object, { output }: Projection): AnyBodyResponse {
