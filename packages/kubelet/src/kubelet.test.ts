@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
-import { Event, getCondition, Lease, Node, Pod } from '@kubelab/api';
+import { Event, getCondition, Lease, Node, Pod, Service } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { realClock } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
@@ -415,6 +415,21 @@ test('30 pods start concurrently while the lease keeps being renewed', async () 
   );
   const ips = new Set(running.client.objects(Pod).map(({ status }) => status?.podIP));
   assert.equal(ips.size, 30);
+});
+
+test('a hollow node watches Services only once a container refers to one of their variables', async (t) => {
+  const test = await start({ flags: { 'hollow-pod-files': false } });
+  const created = t.mock.method(test.runtime, 'createContainer');
+  test.client.seed(Service, {
+    metadata: { name: 'db', namespace: 'default' },
+    spec: { clusterIP: '10.96.0.7' },
+  });
+  await test.client.create(Pod, testPod('plain'));
+  await isPhase(test, 'plain', 'Running');
+  assert.ok(test.client.actions.every(({ resource }) => resource !== 'services'));
+  await test.client.create(Pod, testPod('linked', {}, { args: ['$(DB_SERVICE_HOST)'] }));
+  await isPhase(test, 'linked', 'Running');
+  assert.match(JSON.stringify(created.mock.calls.at(-1)?.arguments), /"args":\["10\.96\.0\.7"\]/);
 });
 
 test('pods run and start failures are reported even if --hollow-pod-files and --hollow-progress are both off', async () => {

@@ -5,6 +5,7 @@
 import type { Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { hostPort } from '@kubelab/component-base/ip';
+import type { ContainerSpec } from './types.ts';
 
 type ServiceObject = DeepReadonly<Service>;
 
@@ -30,6 +31,17 @@ export function serviceEnv(
   const env = new Map<string, string>();
   for (const [service, ip] of byName.values()) addService(env, service, ip);
   return env;
+}
+
+/** Reports whether the container's spec may refer to a Service's variable as `$(NAME)`. */
+export function refersToServices({ command, args, env = [], volumeMounts = [] }: ContainerSpec): boolean {
+  const texts = [
+    command,
+    args,
+    env.map(({ value }) => value),
+    volumeMounts.map(({ subPathExpr }) => subPathExpr),
+  ];
+  return texts.flat().some((text) => /\$\(\w+_(SERVICE_HOST|PORT)/.test(text ?? ''));
 }
 
 function addService(env: Map<string, string>, service: ServiceObject, ip: string): void {

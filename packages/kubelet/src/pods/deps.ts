@@ -14,6 +14,7 @@ import type { TokenManager } from '../objects/token-manager.ts';
 import type { OptionalPart } from '../optional/part.ts';
 import type { VolumeManager } from '../volumes/volume-manager.ts';
 import type { Prober } from './prober.ts';
+import type { ServiceVariables } from './service-variables.ts';
 import type { StatusWriter } from './status-writer.ts';
 import type { UserNamespaces } from './user-namespaces.ts';
 
@@ -40,7 +41,7 @@ export interface PodDeps extends PodManagerDeps {
   readonly backoff: Backoff;
   /** Limits concurrent container starts, so that a burst of pods leaves enough CPU for the node itself. */
   readonly starts: Semaphore;
-  readonly serviceEnv: (pod: PodObject) => Map<string, string>;
+  readonly serviceVariables: ServiceVariables;
 }
 
 export function runtimeFeatures({ reporter }: PodDeps): EngineFeatures {

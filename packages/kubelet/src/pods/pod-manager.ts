@@ -1,4 +1,4 @@
-import { isMirrorPod, MEMBERS_SCHEDULER, objectKey, Pod, Service } from '@kubelab/api';
+import { isMirrorPod, MEMBERS_SCHEDULER, objectKey, Pod } from '@kubelab/api';
 import type { DeepReadonly, Informer } from '@kubelab/client';
 import { logFailure, contain } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
@@ -6,13 +6,13 @@ import { Backoff } from '../core/backoff.ts';
 import { withPlaceholder } from '../core/built-in-container.ts';
 import type { WorkerHandle } from '../core/pod-workers.ts';
 import type { EngineFeatures, PodIdentity, PodListing, StateEntry } from '../core/runtime.ts';
-import { serviceEnv } from '../core/service-env.ts';
 import { isStaticPod, isStaticUid } from '../core/static-pod.ts';
 import { noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
 import { PAUSE_IMAGE } from '../runtime/pause-archive.ts';
 import type { PodDeps, PodManagerDeps } from './deps.ts';
 import { runPleg } from './pleg.ts';
 import { PodWorker } from './pod-worker.ts';
+import { ServiceVariables } from './service-variables.ts';
 
 const RELIST_MS = 10_000;
 
@@ -37,13 +37,11 @@ export class PodManager {
     const { flags, informers, nodeName } = deps;
     this.#workers = deps.workers.byUid;
     deps.workers.awaitsManifests = true;
-    const services = informers.of(Service);
     this.#deps = {
       ...deps,
       backoff: new Backoff(),
       starts: new Semaphore(flags['max-parallel-starts']),
-      serviceEnv: ({ metadata, spec }) =>
-        serviceEnv(services.list(), metadata.namespace ?? '', spec.enableServiceLinks ?? true),
+      serviceVariables: new ServiceVariables(deps),
     };
     // Exclude pods that only represent the lab's own processes in the API.
     const fieldSelector = `spec.nodeName=${nodeName},spec.schedulerName!=${MEMBERS_SCHEDULER}`;
@@ -89,6 +87,7 @@ export class PodManager {
 
   /** Watches the container runtime until the signal is aborted. The workers then stop, but their pods keep running. */
   async run(signal: AbortSignal): Promise<void> {
+    this.#deps.serviceVariables.start(signal);
     await runPleg(
       {
         ...this.#deps,

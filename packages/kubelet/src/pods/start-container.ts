@@ -146,7 +146,7 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
     const podIps = pod.spec.hostNetwork === true ? facts.hostIps : addressesOf(sandbox);
     const env = containerEnv({
       container: spec,
-      services: deps.serviceEnv(pod),
+      services: await deps.serviceVariables.of(pod, spec),
       objects: await input.objects,
       fields: fieldContext(facts, pod, podIps),
       readFile: deps.runtime.isHollow ? undefined : (name, path) => readEnvFile(volumes, name, path),
