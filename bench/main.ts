@@ -4,13 +4,16 @@ import { type Measure, type Row, verdictOf } from './core/measure.ts';
 import { HEADER, renderRows } from './core/table.ts';
 import { BESIDE_ROWS } from './measures/beside.ts';
 import { measures } from './measures/index.ts';
+import { SHAPE_ROWS } from './measures/shapes.ts';
 import { driversHere } from './support/drivers.ts';
 import { machine } from './support/machine.ts';
 
 const USAGE = `usage: npm run bench [-- name …] [-- --json FILE] [-- --pods N]
 ${measures.map(({ name, summary }) => `  ${name.padEnd(10)} ${summary}`).join('\n')}
-flags for beside:
-  --rows A,B  run only these rows: ${BESIDE_ROWS.join(', ')}
+flags for beside and shapes:
+  --rows A,B  run only these rows
+              beside: ${BESIDE_ROWS.join(', ')}
+              shapes: ${SHAPE_ROWS.join(', ')}
   --rounds N  the number of rounds (default 3)
   --alone     run only kubelab's components, and print absolute values instead of ratios
 `;
@@ -95,9 +98,11 @@ function readArguments(argv: readonly string[]) {
     const unknown = positionals.find((name) => measures.every((measure) => measure.name !== name));
     if (unknown !== undefined) throw new TypeError(`unknown benchmark "${unknown}"`);
     if (values.help === true) throw new TypeError('benchmarks:');
-    const picked = measures.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
+    const picked = measures.filter(({ name, isOnlyByName }) =>
+      positionals.length === 0 ? isOnlyByName !== true : positionals.includes(name),
+    );
     const rows = values.rows?.split(',') ?? [];
-    const unknownRow = rows.find((row) => !BESIDE_ROWS.includes(row));
+    const unknownRow = rows.find((row) => ![...BESIDE_ROWS, ...SHAPE_ROWS].includes(row));
     if (unknownRow !== undefined) throw new TypeError(`unknown row "${unknownRow}"`);
     for (const name of ['rounds', 'pods'] as const)
       if (!/^[1-9]\d*$/.test(values[name] ?? '1')) throw new TypeError(`--${name} must be a positive number`);

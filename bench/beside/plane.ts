@@ -4,6 +4,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { createClient, type KubeClient, loadKubeconfig } from '@kubelab/client';
+import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
 import { eventually, freePort } from '@kubelab/component-base/testing';
 import { type Part, PROGRAM_NAMES } from '@kubelab/lab/plan';
 import { kubelabCommand } from '@kubelab/lab/self';
@@ -120,17 +122,24 @@ export class Plane {
   }
 
   /** Starts a component that connects to the API server. kubelab's components use the gRPC port, as they do in a lab. */
-  add(part: 'scheduler' | 'controller-manager'): void {
+  add(part: 'scheduler' | 'controller-manager', flags: Flags = {}): void {
     const plugins = part === 'scheduler' ? {} : { 'flex-volume-plugin-dir': this.#file('plugins') };
     this.#spawn(part, {
       kubeconfig: this.#file('kubeconfig'),
       'leader-elect': false,
       'bind-address': '127.0.0.1',
       'secure-port': 0,
+      ...flags,
       ...(this.#side === 'ours'
         ? { master: `grpcs://127.0.0.1:${this.#ports.grpc}` }
         : { ...UNLIMITED, ...plugins }),
     });
+  }
+
+  /** Returns an administrator's client, which the caller must close. */
+  async client(): Promise<KubeClient> {
+    const config = await loadKubeconfig(this.#file('kubeconfig'), { userAgent: 'kubelab-bench' });
+    return createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
   }
 
   pidsOf(parts: readonly Part[]): number[] {

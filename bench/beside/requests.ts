@@ -8,6 +8,8 @@ const LISTS = 20;
 /** Maps each number of watchers to the number of times that the watched pod is patched. */
 const CHANGES = { 1: 200, 1000: 20 } as const;
 
+/** `table` is what `kubectl get` asks for. */
+const LIST_FORMATS = { ...FORMATS, table: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 const MERGE = { 'content-type': 'application/strategic-merge-patch+json' };
 const APPLY = { 'content-type': 'application/apply-patch+yaml' };
 
@@ -18,6 +20,7 @@ export const requests: Trial = {
     get: { what: 'get', unit: 'ms', atMost: 0.39 },
     'list-json': { what: 'list as JSON', unit: 'ms', atMost: 0.17 },
     'list-protobuf': { what: 'list as protobuf', unit: 'ms', atMost: 0.3 },
+    'list-table': { what: 'list as a table', unit: 'ms', atMost: 0.9 },
     patch: { what: 'patch', unit: 'ms', atMost: 0.58 },
     apply: { what: 'apply', unit: 'ms', atMost: 0.64 },
     memory: { what: 'memory of API server and etcd with all pods', unit: 'MB', atMost: 0.55 },
@@ -42,8 +45,8 @@ export const requests: Trial = {
     await settledCpuMs(plane, SERVERS);
     values['create'] = (await costMs(plane, () => byWorkers(pods, (i) => createPod(plane, `p-${i}`)))) / pods;
     await each('get', get);
-    for (const format of ['json', 'protobuf'] as const)
-      if (isWanted(`list-${format}`)) values[`list-${format}`] = await listMs(plane, format);
+    for (const [format, accept] of Object.entries(LIST_FORMATS))
+      if (isWanted(`list-${format}`)) values[`list-${format}`] = await listMs(plane, accept);
     await each('patch', patch);
     await each('apply', apply);
     values['memory'] = await megabytes(plane, SERVERS);
@@ -64,10 +67,9 @@ async function costMs(plane: Plane, work: () => Promise<unknown>): Promise<numbe
   return (await settledCpuMs(plane, SERVERS)) - beforeMs;
 }
 
-async function listMs(plane: Plane, format: Format): Promise<number> {
+async function listMs(plane: Plane, accept: string): Promise<number> {
   const work = async () => {
-    for (let i = 0; i < LISTS; i++)
-      await plane.wire.send('GET', PODS, undefined, { accept: FORMATS[format] });
+    for (let i = 0; i < LISTS; i++) await plane.wire.send('GET', PODS, undefined, { accept });
   };
   return (await costMs(plane, work)) / LISTS;
 }
@@ -115,7 +117,7 @@ function bind(wire: Wire, name: string) {
 }
 
 const TIME = '2025-01-01T00:00:00Z';
-const RUNNING = {
+export const RUNNING = {
   phase: 'Running',
   startTime: TIME,
   podIP: '10.244.0.2',

@@ -86,14 +86,17 @@ export class Wire {
     }
   }
 
-  /** Opens `count` watches of the same path. Resolves when the server has accepted them all. */
-  async watch(path: string, format: Format, count: number): Promise<Watches> {
+  /** Opens `count` watches, of one path or each of its own. Resolves when the server has accepted them all. */
+  async watch(path: string | ((i: number) => string), format: Format, count: number): Promise<Watches> {
     const streams: ClientHttp2Stream[] = [];
     // Open connections one at a time, because upstream's server drops clients whose handshake is slow.
     for (let index = 1; streams.length < count; index++) {
       const session = this.#session(index);
       const length = Math.min(WATCHES_PER_CONNECTION, count - streams.length);
-      streams.push(...(await Promise.all(Array.from({ length }, () => openWatch(session, path, format)))));
+      const paths = Array.from({ length }, (_, i) =>
+        typeof path === 'string' ? path : path(streams.length + i),
+      );
+      streams.push(...(await Promise.all(paths.map((each) => openWatch(session, each, format)))));
     }
     return new Watches(streams, format);
   }
@@ -130,7 +133,8 @@ async function openWatch(
 }
 
 function isAccepted(answer: IncomingHttpHeaders, type = ''): boolean {
-  return Number(answer[':status']) < 300 && (answer['content-type'] ?? '').startsWith(type);
+  const [mediaType = ''] = type.split(';');
+  return Number(answer[':status']) < 300 && (answer['content-type'] ?? '').startsWith(mediaType);
 }
 
 /** A set of open watches, and the total number of events that they have received. */

@@ -17,7 +17,7 @@ export interface Row {
   readonly samples?: readonly number[];
 }
 
-/** Command-line options of the `beside` benchmark. */
+/** Command-line options of the `beside` and `shapes` benchmarks. */
 export interface Choices {
   /** The rows to measure. An empty list means all rows. */
   readonly rows: readonly string[];
@@ -42,6 +42,8 @@ export interface BenchContext {
 export interface Measure {
   readonly name: string;
   readonly summary: string;
+  /** True if it takes too long to be part of a run of all benchmarks. */
+  readonly isOnlyByName?: boolean;
   run(context: BenchContext): Promise<readonly Row[]>;
 }
 

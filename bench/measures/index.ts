@@ -14,6 +14,7 @@ import { ready } from './ready.ts';
 import { record } from './record.ts';
 import { reset } from './reset.ts';
 import { services } from './services.ts';
+import { shapes } from './shapes.ts';
 import { thousand } from './thousand.ts';
 import { trace } from './trace.ts';
 import { why } from './why.ts';
@@ -37,5 +38,6 @@ export const measures: readonly Measure[] = [
   trace,
   why,
   beside,
+  shapes,
   thousand,
 ];
