@@ -218,6 +218,17 @@ test("kubelab provisions local-path volumes unless kind's own provisioner is run
   assert.equal(client.objects(PersistentVolume)[0]?.spec?.csi?.driver, 'node.storage.kubelab.dev');
 });
 
+test("a class with minikube's provisioner gets volumes that any node can mount", async (t) => {
+  const { client, stop } = await start((fake) => {
+    fake.seed(StorageClass, { metadata: { name: 'quick' }, provisioner: 'k8s.io/minikube-hostpath' });
+    fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'quick' }));
+  });
+  t.after(stop);
+  assert.equal(client.find(PersistentVolumeClaim, 'default/data')?.status?.phase, 'Bound');
+  const { csi, nodeAffinity } = client.objects(PersistentVolume)[0]?.spec ?? {};
+  assert.deepEqual([csi?.driver, nodeAffinity], ['shared.storage.kubelab.dev', undefined]);
+});
+
 test('a local-path class rejects the access modes for several nodes, as the real provisioner does', async (t) => {
   for (const mode of ['ReadWriteMany', 'ReadOnlyMany']) {
     const { client, events, stop } = await start((fake) => {

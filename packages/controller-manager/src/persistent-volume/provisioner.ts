@@ -20,6 +20,11 @@ export const SHARED_DRIVER = 'shared.storage.kubelab.dev';
  * a folder on one node.
  */
 const LOCAL_PATH = 'rancher.io/local-path';
+/**
+ * The name of minikube's provisioner, which appears in tutorials too. Its volumes are not tied to a node,
+ * like those of `SHARED_DRIVER`.
+ */
+const MINIKUBE = 'k8s.io/minikube-hostpath';
 export const HOSTNAME = 'kubernetes.io/hostname';
 /** The Node annotation that lists the folders to remove, as comma-separated `node/pvc-…` and `shared/pvc-…` entries. */
 export const REMOVE_FOLDERS = 'storage.kubelab.dev/remove';
@@ -34,6 +39,7 @@ export function isOurs(provisioner: string | undefined): boolean {
  */
 export function driverFor(provisioner: string, pods: () => readonly CachedPod[]): string | undefined {
   if (isOurs(provisioner)) return provisioner;
+  if (provisioner === MINIKUBE) return SHARED_DRIVER;
   return provisioner === LOCAL_PATH && !pods().some(isLocalPathProvisioner) ? NODE_DRIVER : undefined;
 }
 
