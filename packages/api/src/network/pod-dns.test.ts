@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../index.ts';
-import { parseResolvConf, podDns, podDomain, podHostname } from './pod-dns.ts';
+import { formatResolvConf, parseResolvConf, podDns, podDomain, podHostname } from './pod-dns.ts';
 
 function pod(spec: Partial<Pod['spec']> = {}): Pod {
   return {
@@ -102,4 +102,21 @@ test('resolv.conf has no empty values, repeated options, trailing dots or empty 
     searches: ['example.test'],
     options: ['ndots:2', 'edns0'],
   });
+});
+
+test('a formatted resolv.conf has one line per server, and no line for an empty list', () => {
+  const full = {
+    servers: ['10.96.0.10', 'fd00::a'],
+    searches: ['a.test', 'b.test'],
+    options: ['ndots:5', 'edns0'],
+  };
+  assert.equal(
+    formatResolvConf(full),
+    'search a.test b.test\nnameserver 10.96.0.10\nnameserver fd00::a\noptions ndots:5 edns0\n',
+  );
+  assert.deepEqual(parseResolvConf(formatResolvConf(full)), full);
+  assert.equal(
+    formatResolvConf({ servers: ['192.0.2.1'], searches: [], options: [] }),
+    'nameserver 192.0.2.1\n',
+  );
 });

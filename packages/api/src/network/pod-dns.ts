@@ -29,6 +29,14 @@ export interface DnsInput {
 
 const NOTHING: NodeDns = { servers: [], searches: [], options: [] };
 
+/** Returns the content of a resolv.conf, with its lines in the order in which containerd writes them. */
+export function formatResolvConf({ servers, searches, options }: DnsConfig): string {
+  const line = (keyword: string, values: readonly string[]) =>
+    values.length === 0 ? '' : `${keyword} ${values.join(' ')}\n`;
+  const nameservers = servers.map((server) => line('nameserver', [server])).join('');
+  return line('search', searches) + nameservers + line('options', options);
+}
+
 /** Parses a resolv.conf file. If there are several `search` lines, the last one wins. */
 export function parseResolvConf(text: string): DnsConfig {
   const lines = text.split('\n').map((line) =>

@@ -89,7 +89,7 @@ describe('the Docker runtime on a real engine', { skip: skip ?? false }, () => {
     assert.match(text, /^web-0$/m); // stdout and stderr may appear in any order
     assert.match(text, /10\.0\.0\.9\s+db/);
     assert.match(text, new RegExp(`${sandbox.ip}\\s+web-0`));
-    assert.match(text, /nameserver 10\.96\.0\.10/);
+    assert.deepEqual(text.match(/^.*nameserver.*$/gm), ['nameserver 10.96.0.10']);
     assert.match(text, /search default\.svc\.cluster\.local/);
     await assert.rejects(runtime.execSync(id, ['/absent'], 30_000), /OCI runtime exec failed/);
 

@@ -1,5 +1,6 @@
 import { constants, readFile, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { formatResolvConf } from '@kubelab/api/pod-dns';
 import { type Clock, errorMessage, must } from '@kubelab/component-base';
 import { expecting } from '@kubelab/component-base/errors';
 import type { IpFamily } from '@kubelab/component-base/ip';
@@ -85,7 +86,11 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
       const info = await call(container.inspect());
       const sandbox = sandboxRecord(info, families());
       const ips = addressesOfSandbox(sandbox);
-      await writeHosts(info.HostsPath, await sandboxHosts(config, ips));
+      await overwrite(info.HostsPath, await sandboxHosts(config, ips));
+      // Docker adds comments that contain "nameserver" and "search", which break scripts that grep the file.
+      // Without servers, keep its file, which has the node's.
+      if (config.dns !== undefined && config.dns.servers.length > 0)
+        await overwrite(info.ResolvConfPath, formatResolvConf(config.dns));
       return sandbox;
     },
     stopPodSandbox: (id) => callUnlessDone(engine.getContainer(id).stop({ t: PAUSE_STOP_SECONDS })),
@@ -256,10 +261,10 @@ async function listPods(
 }
 
 /**
- * Overwrites the sandbox's hosts file, which all containers of the pod share. If the kubelet cannot access the file, the pod keeps the
- * content that Docker generated.
+ * Overwrites a file of the sandbox, which all containers of the pod share. If the kubelet cannot access the
+ * file, the pod keeps the content that Docker generated.
  */
-async function writeHosts(path: string, text: string): Promise<void> {
+async function overwrite(path: string, text: string): Promise<void> {
   if (path !== '')
     await writeFile(path, text, { flag: constants.O_WRONLY | constants.O_TRUNC }).catch(
       expecting('ENOENT', 'EACCES', 'EPERM', 'EROFS'),
