@@ -3,8 +3,9 @@ import type { DeepReadonly, Informer } from '@kubelab/client';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { type HealthCheck, healthChecks, type ServicePort, servicePorts } from '@kubelab/api/service-ports';
 import { changedUdp, type UdpEndpoints } from './core/stale-flows.ts';
-import { type NodeDeps, slicesOf } from './deps.ts';
+import type { NodeDeps } from './deps.ts';
 import type { RuleReports } from './rule-reports.ts';
+import { ServicePortList } from './service-port-list.ts';
 import { TableKeeper } from './table-keeper.ts';
 
 /** A way to implement Services on a node. */
@@ -41,6 +42,7 @@ export class Proxy {
   readonly #deps: ProxyDeps;
   readonly #services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
+  readonly #portList: ServicePortList;
   readonly #keeper: TableKeeper<unknown>;
   /** `#ports` holds the Service ports whose rules are in the kernel. `#nextPorts` holds those whose rules are about to be written. */
   #ports: readonly ServicePort[] | undefined;
@@ -51,6 +53,7 @@ export class Proxy {
     this.#deps = deps;
     this.#services = deps.informers.of(Service);
     this.#slices = deps.informers.of(EndpointSlice);
+    this.#portList = new ServicePortList(deps.informers);
     const { clock, log, mode, nodeName, family = 'IPv4' } = deps;
     this.family = family;
     this.modeName = mode.name;
@@ -66,22 +69,22 @@ export class Proxy {
         this.#report = deps.reports?.begin(mode.name);
         const zone = node.get(nodeName)?.metadata.labels?.[ZONE];
         // `servicePorts` ensures PROXY-1, PROXY-2 and PROXY-4.
-        this.#nextPorts = servicePorts(
-          this.#services.list(),
-          this.#slices.list(),
-          nodeName,
-          zone,
-          family,
-          deps.nodeIp,
+        this.#nextPorts = this.#portList.current((services, slices) =>
+          servicePorts(services, slices, nodeName, zone, family, deps.nodeIp),
         );
         return mode.compile(this.#nextPorts);
       },
       onApplied: () => this.#applied(),
     });
+    const zoneChanged = () => {
+      this.#portList.invalidate();
+      this.#keeper.changed();
+    };
     node.addHandler({
-      onAdd: () => this.#keeper.changed(),
+      onAdd: zoneChanged,
       onUpdate: (old, fresh) =>
-        old.metadata.labels?.[ZONE] !== fresh.metadata.labels?.[ZONE] && this.#keeper.changed(),
+        old.metadata.labels?.[ZONE] !== fresh.metadata.labels?.[ZONE] && zoneChanged(),
+      onDelete: () => this.#portList.invalidate(),
     });
     const changed = ({ kind, metadata }: DeepReadonly<KubeObject>) => {
       if (!this.#services.hasSynced() || !this.#slices.hasSynced()) return;
@@ -113,7 +116,7 @@ export class Proxy {
 
   async #applied(): Promise<void> {
     this.#report?.(this.#ports ?? [], this.#nextPorts);
-    const slices = ({ metadata }: DeepReadonly<Service>) => slicesOf(this.#deps, metadata);
+    const slices = (service: DeepReadonly<Service>) => this.#portList.slicesOf(service);
     const checks = healthChecks(this.#services.list(), slices, this.#deps.nodeName);
     this.#deps.onHealth?.(checks);
     const changed = changedUdp(this.#ports ?? [], this.#nextPorts);

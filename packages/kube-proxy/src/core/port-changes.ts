@@ -18,12 +18,12 @@ export function changeScript(
   after: readonly ServicePort[],
   settings: ProxySettings,
 ): string {
-  const old = new Set(before);
-  const fresh = new Set(after);
-  const gone = before.filter((port) => !fresh.has(port));
-  const come = after.filter((port) => !old.has(port));
+  const [old, fresh] = withoutCommonEnds(before, after);
+  const gone = [...old.difference(fresh)];
+  const added = fresh.difference(old);
+  const come = [...added];
   if (gone.length + come.length === 0) return '';
-  const kept = after.filter((port) => old.has(port)).map((port) => knownRules(port, settings));
+  const kept = after.filter((port) => !added.has(port)).map((port) => knownRules(port, settings));
   const changed = [...gone, ...come].map((port) => knownRules(port, settings));
   // If a changed port shares an external address with an unchanged port, the last Service in the list gets the address. To handle this,
   // diff the rules of all ports, not only the changed ones.
@@ -32,6 +32,15 @@ export function changeScript(
   const elsewhere = sharedEndpoints(kept, new Set(changed.flatMap(({ endpoints }) => endpoints)));
   const without = (ports: readonly ServicePort[]) => withoutShared(compileRules(ports, settings), elsewhere);
   return diffScript(table, without(gone), without(come));
+}
+
+/** Returns the part of each list that lies between the first and the last difference. */
+function withoutCommonEnds<T>(a: readonly T[], b: readonly T[]): [Set<T>, Set<T>] {
+  const length = Math.min(a.length, b.length);
+  let [head, tail] = [0, 0];
+  while (head < length && a[head] === b[head]) head++;
+  while (head + tail < length && a.at(-1 - tail) === b.at(-1 - tail)) tail++;
+  return [new Set(a.slice(head, a.length - tail)), new Set(b.slice(head, b.length - tail))];
 }
 
 function keysOf(rules: PortRules): string[] {
