@@ -63,6 +63,7 @@ fi
 if [ "$lane" = long ]; then
   ./scripts/install-helm.sh || echo "Could not install Helm: the tests of charts are skipped"
   ./scripts/install-containerd.sh || echo "Could not install containerd 2: the tests that need it are skipped"
+  ./scripts/install-coredns.sh || echo "Could not install CoreDNS: the comparison with it is skipped"
   [ -x .cache/newer-docker/usr/sbin/dockerd ] ||
     DEBIAN_SUITE=forky ./scripts/unpack-debian-13.sh .cache/newer-docker docker.io docker-cli containerd ||
     echo "Could not install a current Docker: the tests that need it are skipped"

@@ -181,6 +181,12 @@ export const flagSpecs = {
     description:
       'the ClusterIP of the Service kube-dns, or one of each family; if empty, that Service is not created',
   },
+  'cluster-dns-deployment': {
+    type: 'boolean',
+    default: true,
+    description:
+      "represent the nodes' DNS servers by the Deployment coredns; needs kubelab's Deployment controller",
+  },
   'load-balancer-range': {
     type: 'string',
     default: '',

@@ -1,8 +1,9 @@
 import type { ComponentOptions, FlagSpecs } from '@kubelab/component-base';
-import { NO_COREFILE } from '@kubelab/api/corefile';
-import { serverFailure } from './core/respond.ts';
+import { readCorefile } from '@kubelab/api/corefile-syntax';
+import { buildChains } from './chain.ts';
+import { serverBlocks } from './core/server-blocks.ts';
 import { DnsListener } from './server.ts';
-import { Upstream, upstreamServers } from './upstream.ts';
+import { upstreamServers } from './upstream.ts';
 
 const flags = {
   address: { type: 'string', required: true, description: 'the address to listen on' },
@@ -17,16 +18,15 @@ export const dnsForwarder: ComponentOptions<typeof flags> = {
   summary: "Forwards DNS queries from pods to the node's name servers.",
   flags,
   survivesErrors: true,
-  async start({ flags, clock, log, onStop }) {
-    const upstream = new Upstream({ servers: await upstreamServers(), clock });
-    upstream.follow({ ...NO_COREFILE, cacheSeconds: 0 });
-    const listener = new DnsListener({
-      address: flags.address,
-      port: 53,
-      log,
-      resolve: async (query, message, transport) =>
-        (await upstream.ask(query, message, transport)) ?? serverFailure(query),
+  async start(context) {
+    const { flags, log, onStop } = context;
+    const { resolve } = await buildChains(serverBlocks(readCorefile('. {\n forward . host\n}').blocks), {
+      ...context,
+      serversIn: () => upstreamServers(),
+      cluster: () => Promise.reject(new Error('the forwarder does not watch the cluster')),
+      onLoop: (message) => log.error(message),
     });
+    const listener = new DnsListener({ address: flags.address, port: 53, log, resolve });
     await listener.start();
     onStop(() => listener.stop());
   },

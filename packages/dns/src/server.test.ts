@@ -5,11 +5,10 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { after, before, suite, test } from 'node:test';
 import type { Service } from '@kubelab/api';
-import { realClock, silentLogger } from '@kubelab/component-base';
+import { silentLogger } from '@kubelab/component-base';
 import { decode, encode, type OptAnswer, type Packet } from 'dns-packet';
 import { FrameReader, frame } from './frames.ts';
-import { DnsServer } from './server.ts';
-import { Upstream } from './upstream.ts';
+import { DnsServer } from './index.ts';
 
 const web: Service = {
   metadata: {
@@ -63,7 +62,7 @@ suite('DNS server', () => {
       ttl: 5,
       reverse: (address) => (address === '10.96.0.7' ? 'web.default.svc.cluster.local' : undefined),
     },
-    upstream: new Upstream({ servers: [], clock: realClock }),
+    upstream: [],
     log: silentLogger,
   });
   const resolver = new Resolver({ timeout: 1000, tries: 1 });

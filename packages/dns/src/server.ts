@@ -1,32 +1,29 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { decode, type Packet } from 'dns-packet';
-import { errorMessage, listen, logFailure, type Logger, realClock } from '@kubelab/component-base';
-import { encodeAnswer } from './core/fit.ts';
-import { answerFromHosts, formatError, type RespondOptions, respond, serverFailure } from './core/respond.ts';
-import type { ClusterView } from '@kubelab/api/dns-zone';
+import { decode } from 'dns-packet';
+import {
+  counter,
+  errorMessage,
+  listen,
+  logFailure,
+  type Logger,
+  type Metrics,
+} from '@kubelab/component-base';
+import { encodeReply, formatError, OPCODE } from './core/fit.ts';
+import { failure, isDomainName, NOTIMP, type Query, type Resolve, SERVFAIL } from './core/query.ts';
 import { FrameReader, frame } from './frames.ts';
-import { type Resolve, resolver } from './resolver.ts';
-import { Upstream } from './upstream.ts';
 
-interface ListenOptions {
+const PANICS = counter('coredns_panics_total', 'Queries that failed because of a bug in the DNS server.');
+
+export interface ListenOptions {
   /** On a host with several addresses, do not use a wildcard, because its replies may come from another address than the queried one. */
   readonly address: string;
   readonly port: number;
   readonly log: Logger;
-  /** Called for each query with its record type, such as `A` or `SRV`. */
-  onQuestion?(transport: 'udp' | 'tcp', type: string): void;
+  readonly metrics?: Metrics;
+  readonly resolve: Resolve;
 }
-
-export interface DnsServerOptions extends ListenOptions {
-  readonly view: ClusterView;
-  readonly respond: RespondOptions;
-  /** Where to forward queries for names outside the cluster: either an `Upstream` resolver or a list of DNS server addresses. */
-  readonly upstream: Upstream | readonly string[];
-}
-
-type ListenerOptions = ListenOptions & { readonly resolve: Resolve };
 
 const BIND_ATTEMPTS_MAX = 10;
 const HEADER_BYTES = 12;
@@ -35,18 +32,20 @@ const TCP_CONNECTIONS_MAX = 256;
 
 /** Receives DNS queries over UDP and TCP, and sends the answers of `resolve`. */
 export class DnsListener {
-  readonly #options: ListenerOptions;
+  readonly #options: ListenOptions;
   readonly #udp: UdpSocket;
   readonly #tcp: Server;
   #isStopped = false;
 
-  constructor(options: ListenerOptions) {
+  constructor(options: ListenOptions) {
     this.#options = options;
+    options.metrics?.add(PANICS, {}, 0);
     this.#udp = createSocket(
       options.address.includes(':') ? 'udp6' : 'udp4',
       (message, { address, port }) => {
-        void this.#answer(message, 'udp', address).then(
-          (reply) => reply !== undefined && !this.#isStopped && this.#udp.send(reply, port, address),
+        void this.#answer(message, 'udp', { address, port }).then(
+          (reply) =>
+            reply !== undefined && port !== 0 && !this.#isStopped && this.#udp.send(reply, port, address),
         );
       },
     );
@@ -81,12 +80,13 @@ export class DnsListener {
   }
 
   #serveConnection(socket: Socket): void {
+    const client = { address: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 };
     const reader = new FrameReader();
     socket.setTimeout(TCP_IDLE_MS, () => socket.destroy());
     socket.on('error', () => socket.destroy());
     socket.on('data', (data) => {
       for (const message of reader.push(data)) {
-        void this.#answer(message, 'tcp', socket.remoteAddress).then(
+        void this.#answer(message, 'tcp', client).then(
           (reply) => reply !== undefined && socket.write(frame(reply)),
         );
       }
@@ -94,37 +94,32 @@ export class DnsListener {
   }
 
   /** Returns the encoded response, or undefined if the message is not a query. */
-  async #answer(message: Uint8Array, transport: 'udp' | 'tcp', client = ''): Promise<Uint8Array | undefined> {
-    const { log, resolve } = this.#options;
-    let query: Packet;
+  async #answer(
+    message: Uint8Array,
+    transport: 'udp' | 'tcp',
+    from: Query['client'],
+  ): Promise<Uint8Array | undefined> {
+    const { log, resolve, metrics, port } = this.#options;
+    const client = { address: from.address.replace(/^::ffff:/, ''), port: from.port };
+    let query: Query;
     try {
-      query = decode(Buffer.from(message));
-      if (query.type !== 'query') return undefined;
-      this.#options.onQuestion?.(transport, query.questions?.[0]?.type ?? 'other');
+      const packet = decode(Buffer.from(message));
+      if (packet.type !== 'query') return undefined;
+      const { name = '.', type = '' } = packet.questions?.[0] ?? {};
+      query = { packet, bytes: message.length, name, type, transport, client, port, depth: 0 };
+      if (((packet.flags ?? 0) & OPCODE) !== 0) return encodeReply(query, failure(NOTIMP));
+      // A label that contains a dot, or is not UTF-8, cannot be encoded again as it was.
+      if (packet.questions?.length !== 1 || !isDomainName(name)) return formatError(message);
     } catch (error) {
       log.debug('failed to decode DNS query', { err: errorMessage(error) });
       return message.length < HEADER_BYTES ? undefined : formatError(message);
     }
     try {
-      const packet = await resolve(query, message, transport, client);
-      return packet instanceof Uint8Array ? packet : encodeAnswer(packet, query, transport);
+      return encodeReply(query, await resolve(query));
     } catch (error) {
       logFailure(log, 'failed to answer query', error);
-      return encodeAnswer(serverFailure(query), query, transport);
+      metrics?.add(PANICS, {});
+      return encodeReply({ ...query, packet: { ...query.packet, additionals: [] } }, failure(SERVFAIL));
     }
-  }
-}
-
-/** Serves the cluster's names from the caches, and all other names from the upstream servers. */
-export class DnsServer extends DnsListener {
-  constructor(options: DnsServerOptions) {
-    const { view, upstream: given } = options;
-    const upstream = 'ask' in given ? given : new Upstream({ servers: given, clock: realClock });
-    const resolve = resolver({
-      hosts: (query) => answerFromHosts((name) => upstream.hosts(name), query),
-      cluster: (query) => respond(view, options.respond, query),
-      forward: (...question) => upstream.ask(...question),
-    });
-    super({ ...options, resolve });
   }
 }

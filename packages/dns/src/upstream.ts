@@ -1,11 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
-import type { Clock } from '@kubelab/component-base';
 import { ifMissing } from '@kubelab/component-base/errors';
-import type { Packet } from 'dns-packet';
-import { AnswerCache, answerFor } from './core/answer-cache.ts';
-import { type NamesConfig, NO_COREFILE, serversFor } from '@kubelab/api/corefile';
 import { FrameReader, frame } from './frames.ts';
 
 const TIMEOUT_MS = 2000;
@@ -31,72 +27,29 @@ export async function upstreamServers(paths = ['/etc/resolv.conf', RESOLVED_CONF
   return [];
 }
 
-export interface UpstreamOptions {
-  /** The host's DNS servers. */
-  readonly servers: readonly string[];
-  readonly clock: Pick<Clock, 'monotonic'>;
-  /** Called for each cache lookup. */
-  onCache?(outcome: 'hit' | 'miss'): void;
-}
-
-/** Resolves names outside the cluster with the Corefile's servers, or else the host's, and caches the answers. */
+/** Sends messages to a list of DNS servers. */
 export class Upstream {
-  readonly #options: UpstreamOptions;
-  readonly #cache = new AnswerCache();
-  /** Queries in flight, which are shared by all clients that ask the same question. */
-  readonly #asked = new Map<string, Promise<Uint8Array | undefined>>();
+  readonly #servers: readonly string[];
   /** Servers that failed to answer are tried last, so that a dead server does not delay every query. */
   readonly #silent = new Set<string>();
-  #config: NamesConfig = NO_COREFILE;
 
-  constructor(options: UpstreamOptions) {
-    this.#options = options;
+  constructor(servers: readonly string[]) {
+    const wrong = servers.find((server) => !(placeOf(server).port > 0 && placeOf(server).port < 65_536));
+    if (wrong !== undefined) throw new Error(`invalid port in "${wrong}"`);
+    this.#servers = servers;
   }
 
-  /** Applies a new Corefile, starting with the next query. */
-  follow(config: NamesConfig): void {
-    this.#config = config;
-  }
-
-  /** Returns the addresses for a name from the Corefile's `hosts` entries, or undefined if the name is not listed. */
-  hosts(name: string): readonly string[] | undefined {
-    return this.#config.hosts.get(name.toLowerCase().replace(/\.$/, ''));
-  }
-
-  /** Returns the bytes of the answer, or undefined if no server answers. */
-  async ask(query: Packet, message: Uint8Array, transport: 'udp' | 'tcp'): Promise<Uint8Array | undefined> {
-    const { clock, servers } = this.#options;
-    const { name = '', type = '' } = query.questions?.[0] ?? {};
-    const chosen = serversFor(this.#config, name) ?? servers;
-    const key = [name.toLowerCase(), type, transport, extensionOf(query), chosen.join()].join(' ');
-    const { cacheSeconds } = this.#config;
-    const kept = cacheSeconds === 0 ? undefined : this.#cache.get(key, message, clock.monotonic());
-    this.#options.onCache?.(kept === undefined ? 'miss' : 'hit');
-    if (kept !== undefined) return kept;
-    const asked = this.#asked.get(key);
-    if (asked !== undefined) {
-      const answer = await asked;
-      return answer === undefined ? undefined : answerFor(message, answer);
-    }
-    const asking = this.#forward(chosen, message, transport);
-    this.#asked.set(key, asking);
-    const answer = await asking.finally(() => this.#asked.delete(key));
-    if (answer !== undefined) this.#cache.set(key, answer, clock.monotonic(), cacheSeconds);
-    return answer;
-  }
-
-  /** Sends the unchanged message to each server in turn. */
-  async #forward(
-    servers: readonly string[],
-    message: Uint8Array,
+  /** Tries each server in turn. Returns undefined if none answers. */
+  async ask(
+    query: Uint8Array,
     transport: 'udp' | 'tcp',
-  ): Promise<Uint8Array | undefined> {
-    const order = servers.toSorted((a, b) => Number(this.#silent.has(a)) - Number(this.#silent.has(b)));
+  ): Promise<{ readonly server: string; readonly message: Uint8Array } | undefined> {
+    const order = this.#servers.toSorted((a, b) => Number(this.#silent.has(a)) - Number(this.#silent.has(b)));
     for (const server of order) {
-      const answer = await (transport === 'udp' ? askByUdp(server, message) : askByTcp(server, message));
-      if (answer !== undefined) {
+      const message = await (transport === 'udp' ? askByUdp(server, query) : askByTcp(server, query));
+      if (message !== undefined) {
         this.#silent.delete(server);
-        return answer;
+        return { server, message };
       }
       this.#silent.add(server);
     }
@@ -104,18 +57,15 @@ export class Upstream {
   }
 }
 
-/**
- * Returns the EDNS part of the cache key, because an answer depends on the client's buffer size and on whether it requests DNSSEC records.
- */
-function extensionOf({ additionals = [] }: Packet): string {
-  const edns = additionals.find(({ type }) => type === 'OPT');
-  return edns === undefined || !('udpPayloadSize' in edns) ? '' : `${edns.udpPayloadSize}/${edns.flags}`;
-}
-
 /** Parses a server address such as `10.0.0.1`, `10.0.0.1:5353`, `fd00::1` or `[fd00::1]:5353`. */
 function placeOf(server: string): { readonly host: string; readonly port: number } {
   const [, six, four, port] = /^(?:\[([^\]]+)\]|([^:]+)):(\d+)$/.exec(server) ?? [];
   return { host: six ?? four ?? server, port: port === undefined ? DNS_PORT : Number(port) };
+}
+
+export function serverWithPort(server: string): string {
+  const { host, port } = placeOf(server);
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
 function askByUdp(server: string, message: Uint8Array): Promise<Uint8Array | undefined> {
@@ -129,9 +79,9 @@ function askByUdp(server: string, message: Uint8Array): Promise<Uint8Array | und
       resolve(answer);
     };
     socket.once('error', () => finish(undefined));
-    // A connected socket only receives answers from this server.
-    socket.connect(port, host, () => socket.send(message));
-    socket.once('message', finish);
+    // A connected socket only receives answers from this server. They must also have the query's ID.
+    socket.once('connect', () => socket.send(message)).connect(port, host);
+    socket.on('message', (answer) => answer[0] === message[0] && answer[1] === message[1] && finish(answer));
   });
 }
 

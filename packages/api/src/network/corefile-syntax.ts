@@ -15,7 +15,7 @@ export interface Syntax {
 }
 
 /** A quoted text, a comment, a word, or a brace that ends a line without a space before it. */
-const TOKEN = /"(?:\\.|[^"\\])*"|#.*|[^\s,]+?(?=\{\s*$)|[^\s,]+/g;
+const TOKEN = /"(?:\\.|[^"\\])*"|#.*|\S+?(?=\{\s*$)|\S+/g;
 
 /** Replaces `{$NAME}` and `{%NAME%}` if `env` is given, and each `import` of a snippet. */
 export function readCorefile(text: string, env?: NodeJS.Dict<string>): Syntax {
@@ -46,7 +46,9 @@ export function readCorefile(text: string, env?: NodeJS.Dict<string>): Syntax {
       if (token === '{') {
         open.push(current.block);
         current = undefined;
-      } else current.words.push(wordOf(token, env));
+      } else if (open.length > 1) current.words.push(wordOf(token, env));
+      // Commas may separate the zones of a server block. Elsewhere they are ordinary characters.
+      else current.words.push(...wordOf(token, env).split(',').filter(Boolean));
     }
   }
   if (open.length > 1)

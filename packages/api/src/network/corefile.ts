@@ -1,4 +1,4 @@
-/** A pure parser for the Corefile plugins that affect how external names are resolved: `hosts`, `forward` and `cache`. */
+/** Summarizes a Corefile's `hosts`, `forward` and `cache` for tools that predict answers, and compares zones. Pure. */
 import { type IpNetwork, parseIp, parseNetwork } from '@kubelab/component-base/ip';
 import { type Line, readCorefile } from './corefile-syntax.ts';
 
@@ -9,7 +9,7 @@ export interface NamesConfig {
   readonly forwards: readonly Forward[];
   /** The maximum time for which an answer is cached; 0 disables the cache. */
   readonly cacheSeconds: number;
-  /** One message for each Corefile setting that this server does not support. */
+  /** One message for each other setting that may change an answer. */
   readonly notices: readonly string[];
 }
 
@@ -28,8 +28,8 @@ export const NO_COREFILE: NamesConfig = {
   notices: [],
 };
 
-/** Plugins that this server ignores, because their behavior is built in or only concerns the CoreDNS process. */
-const IMPLIED = new Set('errors health ready kubernetes prometheus loop reload loadbalance'.split(' '));
+/** Plugins that do not change which addresses a name has. */
+const IMPLIED = new Set('errors health ready kubernetes prometheus log loop reload loadbalance'.split(' '));
 /**
  * Matches the plugin options in kubeadm's default Corefile. These are not reported as unsupported, so that notices only concern a user's
  * own edits.
@@ -57,6 +57,8 @@ export function namesConfig(blocks: readonly Line[], clusterDomain?: string): Na
           notices.push(`the option "${option}" of ${plugin} is not supported`);
       if (plugin === 'hosts') {
         if (args.length > 0) notices.push(`hosts does not support files: ${args.join(' ')}`);
+        if (!block.some((entry) => entry.words[0] === 'fallthrough'))
+          notices.push('hosts has no fallthrough, so other names may fail');
         for (const entry of block) addHost(hosts, entry.words);
       } else if (plugin === 'forward' || plugin === 'proxy') {
         const [from = '.', ...to] = args;

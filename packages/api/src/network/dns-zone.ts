@@ -15,6 +15,8 @@ export interface ZoneOptions {
   readonly domain: string;
   /** The time to live in seconds. CoreDNS uses 5 for the cluster's zone. */
   readonly ttl: number;
+  /** Whether `<address>.<namespace>.pod…` exists. By default every address does, as with `pods insecure`. */
+  readonly hasPod?: ((namespace: string, address: string) => boolean) | undefined;
 }
 
 export type DnsRecord = { readonly name: string; readonly ttl: number } & (
@@ -38,6 +40,10 @@ export type ZoneAnswer =
   | { readonly kind: 'unknown' }
   | { readonly kind: 'elsewhere' };
 
+const VERSION_TTL = 28_800;
+/** The longest names in the zone are those of ports: `_http._tcp.web.default.svc`. */
+const LABELS_MAX = 5;
+
 const UNKNOWN: ZoneAnswer = { kind: 'unknown' };
 const ELSEWHERE: ZoneAnswer = { kind: 'elsewhere' };
 
@@ -51,7 +57,7 @@ const ELSEWHERE: ZoneAnswer = { kind: 'elsewhere' };
  */
 export function answerFromZone(
   view: ClusterView,
-  { domain, ttl }: ZoneOptions,
+  { domain, ttl, hasPod }: ZoneOptions,
   question: string,
   type: string,
 ): ZoneAnswer {
@@ -59,10 +65,10 @@ export function answerFromZone(
   if (name === domain) return records([]);
   if (!name.endsWith(`.${domain}`)) return ELSEWHERE;
   const labels = name.slice(0, -domain.length - 1).split('.');
-  if (labels.length === 1 && labels[0] === 'dns-version') {
-    return records(type === 'TXT' ? [{ type: 'TXT', name, ttl, data: '1.1.0' }] : []);
-  }
-  const context = { view, domain, ttl, name, type };
+  if (name === `dns-version.${domain}` && type === 'TXT')
+    return records([{ type: 'TXT', name, ttl: VERSION_TTL, data: '1.1.0' }]);
+  if (labels.length > LABELS_MAX) return UNKNOWN;
+  const context = { view, domain, ttl, hasPod, name, type };
   switch (labels.at(-1)) {
     case 'svc':
       return answerService(context, labels.slice(0, -1));
@@ -87,19 +93,27 @@ function answerService(question: Question, labels: readonly string[]): ZoneAnswe
   if (service === undefined) return UNKNOWN;
   const rest = labels.slice(0, -2);
   if (service.spec.type === 'ExternalName') {
-    if (rest.length > 0) return UNKNOWN;
-    return records([{ type: 'CNAME', name, ttl, data: service.spec.externalName ?? '' }]);
+    const data = service.spec.externalName ?? '';
+    if (rest.length > 0 || parseIp(data) !== undefined) return UNKNOWN;
+    return records(
+      ['A', 'AAAA', 'CNAME'].includes(question.type) ? [{ type: 'CNAME', name, ttl, data }] : [],
+    );
   }
   const context = { ...question, service, base: `${serviceName}.${namespace}.svc.${domain}` };
-  if (rest.length === 0) return answerAddresses(context);
-  if (rest.length === 2 && rest[0]?.startsWith('_') === true && rest[1]?.startsWith('_') === true) {
-    // The SRV record of a named port: `_http._tcp.web.default.svc…`.
-    const [portName, protocol] = rest.map((label) => label.slice(1));
-    return answerPorts(context, (port) => port.portName === portName && port.protocol === protocol);
-  }
-  // Look up a single endpoint by its hostname or dashed address: `web-0.web.default.svc…`.
-  const named = rest.length === 1 ? endpointsOf(context).filter(({ label }) => label === rest[0]) : [];
-  return answerEndpoints(context, named);
+  if (rest.length === 1)
+    // One endpoint, by its hostname or dashed address: `web-0.web.default.svc…`.
+    return answerTargets(
+      question,
+      endpointsOf(context).filter(({ host }) => host === name),
+    );
+  const targets = isHeadless(service) ? endpointsOf(context) : clusterIpsOf(context);
+  if (rest.length === 0) return answerTargets(question, targets);
+  // A named port: `_http._tcp.web.default.svc…`.
+  const [portName, protocol] = rest.map((label) => label.replace(/^_/, ''));
+  return answerTargets(
+    question,
+    targets.filter((target) => target.portName === portName && target.protocol === protocol),
+  );
 }
 
 interface Question extends ZoneOptions {
@@ -113,11 +127,14 @@ interface ServiceContext extends Question {
   readonly base: string;
 }
 
-function answerAddresses(context: ServiceContext): ZoneAnswer {
-  const { service, name, type, ttl } = context;
-  if (type === 'SRV') return answerPorts(context);
-  if (isHeadless(service)) return answerEndpoints(context, endpointsOf(context));
-  return records(addressRecords(clusterAddresses(service), name, type, ttl));
+/** One address and port that a name stands for. */
+interface Target {
+  readonly host: string;
+  readonly address: string;
+  /** Undefined if the Service has no ports. */
+  readonly port: number | undefined;
+  readonly portName?: string;
+  readonly protocol?: string;
 }
 
 /** Returns records for the addresses in the queried family: IPv4 for `A`, IPv6 for `AAAA`. */
@@ -137,111 +154,80 @@ function recordTypeOf(address: string): 'A' | 'AAAA' {
   return ipFamilyOf(address) === 'IPv4' ? 'A' : 'AAAA';
 }
 
-function clusterAddresses({ spec }: DeepReadonly<Service>): readonly string[] {
-  return spec.clusterIPs ?? (spec.clusterIP === undefined ? [] : [spec.clusterIP]);
+/** Answers with the targets' addresses or ports. A name without targets does not exist. */
+function answerTargets({ name, type, ttl }: Question, targets: readonly Target[]): ZoneAnswer {
+  if (targets.length === 0) return UNKNOWN;
+  if (type !== 'SRV')
+    return records(addressRecords([...new Set(targets.map(({ address }) => address))], name, type, ttl));
+  const weight = Math.max(1, Math.floor(100 / targets.length));
+  const ports = new Map<string, DnsRecord>();
+  const addresses = new Map<string, DnsRecord>();
+  for (const { host, address, port } of targets) {
+    if (port === undefined) continue;
+    ports.set(`${host} ${port}`, { type, name, ttl, data: { priority: 0, weight, port, target: host } });
+    addresses.set(`${host} ${address}`, { type: recordTypeOf(address), name: host, ttl, data: address });
+  }
+  return records([...ports.values()], [...addresses.values()]);
 }
 
-/**
- * Returns SRV records for a Service's ports. A query for the bare Service name returns all ports; some programs discover their peers this
- * way.
- */
-function answerPorts(
-  context: ServiceContext,
-  isAsked: (port: NamedPort) => boolean = () => true,
-): ZoneAnswer {
-  const { service, name, type, base, ttl } = context;
-  const targets = isHeadless(service)
-    ? endpointsOf(context)
-        .filter(({ port }) => port > 0 && port <= 65_535)
-        .map((each) => ({ ...each, host: `${each.label}.${base}` }))
-    : (service.spec.ports ?? []).map((port) => ({
-        host: base,
-        address: clusterAddresses(service)[0] ?? '',
-        port: port.port,
-        portName: port.name ?? '',
-        protocol: (port.protocol ?? 'TCP').toLowerCase(),
-      }));
-  const asked = targets.filter(isAsked);
-  // An endpoint with two addresses counts as a single SRV target.
-  const places = new Map(asked.map(({ host, port }) => [`${host}:${port}`, { host, port }]));
-  if (asked.length === 0) return UNKNOWN;
-  if (type !== 'SRV') return records([]);
-  const weight = Math.max(1, Math.floor(100 / places.size));
-  const hosts = new Map(asked.map(({ host, address }) => [`${host} ${address}`, { host, address }]));
-  if (!isHeadless(service))
-    for (const address of clusterAddresses(service)) hosts.set(`${base} ${address}`, { host: base, address });
-  return records(
-    [...places.values()].map(({ host, port }) => ({
-      type: 'SRV',
-      name,
-      ttl,
-      data: { priority: 0, weight, port, target: host },
-    })),
-    [...hosts.values()].map(({ host, address }) => ({
-      type: recordTypeOf(address),
-      name: host,
-      ttl,
-      data: address,
-    })),
-  );
-}
-
-/** Returns the endpoints' address records, or NXDOMAIN if there are no ready endpoints. */
-function answerEndpoints({ name, type, ttl }: Question, endpoints: readonly NamedEndpoint[]): ZoneAnswer {
-  const addresses = [...new Set(endpoints.map(({ address }) => address))];
-  return addresses.length === 0 ? UNKNOWN : records(addressRecords(addresses, name, type, ttl));
-}
-
-/** Resolves a name such as `10-244-1-3.default.pod…` to the address that it contains, like CoreDNS's `pods insecure` option. */
-function answerPod({ view, ttl, name, type }: Question, labels: readonly string[]): ZoneAnswer {
-  const [dashed = '', namespace = ''] = labels;
-  const isIPv4 = /^\d{1,3}(-\d{1,3}){3}$/.test(dashed);
-  const ip = parseIp(dashed.replaceAll('-', isIPv4 ? '.' : ':'));
-  if (labels.length !== 2 || !view.hasNamespace(namespace) || ip === undefined) return UNKNOWN;
-  return records(addressRecords([formatIp(ip)], name, type, ttl));
+/** Resolves a name such as `10-244-1-3.default.pod…` to the address that it contains. */
+function answerPod(question: Question, labels: readonly string[]): ZoneAnswer {
+  const { view, domain, hasPod } = question;
+  const [namespace, dashed] = labels.toReversed();
+  if (namespace === undefined) return records([]);
+  if (!view.hasNamespace(namespace)) return UNKNOWN;
+  if (dashed === undefined) return records([]);
+  const ip = parseIp(dashed.replaceAll('-', /^\d+(-\d+){3}$/.test(dashed) ? '.' : ':'));
+  const address = ip === undefined ? undefined : formatIp(ip);
+  if (address === undefined || hasPod?.(namespace, address) === false) return UNKNOWN;
+  return answerTargets(question, [{ host: `${dashed}.${namespace}.pod.${domain}`, address, port: 0 }]);
 }
 
 function isHeadless(service: DeepReadonly<Service>): boolean {
   return service.spec.clusterIP === 'None';
 }
 
-interface NamedPort {
-  readonly portName: string;
-  readonly protocol: string;
+type Ports = DeepReadonly<EndpointSlice>['ports'];
+
+function targetsOf(host: string, addresses: readonly string[], ports: Ports): Target[] {
+  // If the Service has no ports, the API sends `ports` as null.
+  if (!ports?.length) return addresses.map((address) => ({ host, address, port: undefined }));
+  return ports.flatMap(({ name, port, protocol }) =>
+    addresses.map((address) => ({
+      host,
+      address,
+      port: port !== undefined && port > 0 && port <= 65_535 ? port : undefined,
+      portName: name ?? '',
+      protocol: (protocol ?? 'TCP').toLowerCase(),
+    })),
+  );
 }
 
-interface NamedEndpoint extends NamedPort {
-  readonly label: string;
-  readonly address: string;
-  readonly port: number;
+function clusterIpsOf({ service: { spec }, base }: ServiceContext): Target[] {
+  return targetsOf(
+    base,
+    spec.clusterIPs ?? (spec.clusterIP === undefined ? [] : [spec.clusterIP]),
+    spec.ports,
+  );
 }
 
-function endpointsOf({ view, service }: ServiceContext): NamedEndpoint[] {
+function endpointsOf({ view, service, base }: ServiceContext): Target[] {
   const { namespace = '', name } = service.metadata;
   const all = service.spec.publishNotReadyAddresses === true;
-  return view.slices(namespace, name).flatMap(({ addressType, endpoints, ports }) => {
-    // Skip slices of type FQDN.
-    const ready =
-      addressType === 'IPv4' || addressType === 'IPv6'
-        ? (endpoints ?? []).filter((endpoint) => all || isEndpointReady(endpoint))
-        : [];
-    // If the Service has no ports, the API sends `ports` as null. Use a placeholder port, so that the endpoints are still included.
-    const known = !ports?.length ? [{ name: '', port: 0, protocol: 'TCP' }] : ports;
-    return ready.flatMap(({ addresses, hostname }) =>
-      known.map((port) => ({
-        label: hostname ?? dashedAddress(addresses[0] ?? ''),
-        address: addresses[0] ?? '',
-        port: port.port ?? 0,
-        portName: port.name ?? '',
-        protocol: (port.protocol ?? 'TCP').toLowerCase(),
-      })),
+  return view
+    .slices(namespace, name)
+    .flatMap(({ addressType, endpoints, ports }) =>
+      (addressType === 'FQDN' ? [] : (endpoints ?? []))
+        .filter((endpoint) => all || isEndpointReady(endpoint))
+        .flatMap(({ addresses, hostname }) =>
+          addresses.flatMap((ip) => targetsOf(`${hostname ?? dashedAddress(ip)}.${base}`, [ip], ports)),
+        ),
     );
-  });
 }
 
-/** Converts an IP address to a DNS label: `10.244.0.5` becomes `10-244-0-5`. */
+/** Converts an IP address to a DNS label: `10.244.0.5` becomes `10-244-0-5`. A label cannot end in a dash. */
 export function dashedAddress(address: string): string {
-  return address.replaceAll(/[.:]/g, '-');
+  return address.replaceAll(/[.:]/g, '-').replace(/-$/, '-0');
 }
 
 /** Parses the address out of a reverse lookup name in `in-addr.arpa` or `ip6.arpa`. */

@@ -1,4 +1,4 @@
-import { corefile } from '../addons/core/objects.ts';
+import { defaultCorefile } from '@kubelab/api/cluster-dns';
 import { isMarked, type Manifest } from './manifest.ts';
 
 /**
@@ -106,7 +106,9 @@ export function isUsersObject(object: Manifest): boolean {
 function isUnedited(data: unknown): boolean {
   const { Corefile = '' } = (data ?? {}) as { Corefile?: string };
   const clusterDomain = /kubernetes (\S+)/.exec(Corefile)?.[1] ?? '';
-  if (Corefile === corefile({ clusterDomain })) return true;
+  const current = defaultCorefile(clusterDomain);
+  // Earlier versions wrote `cache` without options, or only three plugins.
+  if ([current, current.replace(/(cache 30) \{[^}]*\}/, '$1')].includes(Corefile)) return true;
   const words = 'kubernetes \\S+ in-addr.arpa ip6.arpa forward . /etc/resolv.conf cache 30';
   return new RegExp(`^\\.:53 { ${words} }$`).test(Corefile.trim().replaceAll(/\s+/g, ' '));
 }

@@ -217,7 +217,7 @@ function expectedNodes({ plan, state }: OpenLab): MemberPlan[] {
   );
 }
 
-/** Waits until DNS resolves the `kubernetes.default` Service on every node, or on the nodes in `only`. */
+/** Waits until DNS answers a query for the `kubernetes.default` Service on every node, or on the nodes in `only`. */
 export async function dnsReady(waiter: Waiter, only?: readonly string[]): Promise<void> {
   const { lab } = waiter;
   // A node starts its DNS server once it has a pod CIDR.

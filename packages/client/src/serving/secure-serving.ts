@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https';
+import type { Socket } from 'node:net';
 import { ConfigMap } from '@kubelab/api';
 import {
   type Clock,
@@ -21,6 +22,7 @@ import {
 import { IDLE_CONNECTION, sendText } from '@kubelab/component-base/http';
 import type { KubeClient } from '../types.ts';
 import { anonymousUser, DelegatedAuth, type ReviewClients } from './delegated-auth.ts';
+import { withPlainMetrics } from './plain-metrics.ts';
 
 /** The flags for a component's own port, with upstream's names. */
 export const servingFlags = (port: number) =>
@@ -60,6 +62,8 @@ export interface ServingOptions extends ReviewClients {
   readonly unlistedChecks?: Readonly<Record<string, () => boolean>>;
   /** The member's registry. Earlier releases took a function that returns the text of a scrape, which still works. */
   readonly metrics: Metrics | (() => string | Promise<string>);
+  /** While this returns true, the port also serves `/metrics` to everyone without TLS, as CoreDNS does. */
+  readonly servesPlainMetrics?: () => boolean;
 }
 
 export function leadership(name: string, isLeader: boolean): MetricFamily {
@@ -87,7 +91,7 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
   let https: Promise<() => Promise<HttpsServer>> | undefined;
   // Create the TLS server, and a certificate if one is needed, when the first connection arrives. Doing it earlier would slow down startup,
   // and most processes never get a request.
-  const close = await servePort({ port: flags['secure-port'], host: flags['bind-address'] }, (socket) => {
+  const serveTls = (socket: Socket) => {
     https ??= httpsServer(
       options,
       (request, response) => void answer(options, auth, slis, request, response),
@@ -102,7 +106,12 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
           socket.destroy();
         },
       );
-  });
+  };
+  const { servesPlainMetrics } = options;
+  const close = await servePort(
+    { port: flags['secure-port'], host: flags['bind-address'] },
+    servesPlainMetrics === undefined ? serveTls : withPlainMetrics(serveTls, registry, servesPlainMetrics),
+  );
   log.info('serving health and metrics', { address: flags['bind-address'], port: flags['secure-port'] });
   return close;
 }

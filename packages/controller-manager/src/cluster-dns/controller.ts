@@ -1,12 +1,14 @@
 /**
- * Cluster DNS controller — maintains the Service kube-system/kube-dns and its endpoints. In kubelab, DNS runs on every node (upstream runs
- * it as a Deployment), so the endpoints are nodes.
- * Reads: nodes, and the kube-dns Service, Endpoints and EndpointSlices (cache). Writes: those kube-dns objects.
+ * Cluster DNS controller — maintains the Service kube-system/kube-dns and its endpoints, and the Deployment coredns. In
+ * kubelab, DNS runs on every node, so the endpoints and the replicas are nodes.
+ * Reads: nodes, the Deployment, and the kube-dns Service, Endpoints and EndpointSlices (cache). Writes: those objects.
  * Invariants
  *   DNS-1  endpoints are exactly the InternalIPs of the Ready nodes
+ *   DNS-3  a server counts as updated only when it has reported the latest restart itself
  */
 import {
   ConfigMap,
+  Deployment,
   Endpoints,
   EndpointSlice,
   newControllerRef,
@@ -15,26 +17,31 @@ import {
   Service,
   SERVICE_NAME_LABEL,
 } from '@kubelab/api';
+import { COREDNS, DNS_PORTS, DNS_SCRAPE_ANNOTATIONS, isNodeDnsDeployment } from '@kubelab/api/cluster-dns';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { type IpFamily, ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import type { ControllerManagerFlags } from '../flags.ts';
 import type { Cached } from '../shared/objects.ts';
 import { onAny } from '../shared/watching.ts';
 import { ifFree } from '../shared/writes.ts';
-import { corefile, dnsEndpoints, dnsService, dnsSubsets, NAME, NAMESPACE, PORTS } from './plan.ts';
+import { dnsDeployment, dnsStatus, hasIgnoredEdit } from './deployment.ts';
+import { corefile, dnsEndpoints, dnsService, dnsSubsets, NAME, NAMESPACE } from './plan.ts';
 
 const KEY = `${NAMESPACE}/${NAME}`;
+/** Marks a Service whose Deployment has been created, so that it is not recreated if a user deletes it. */
+const INSTALLED = 'kubelab.dev/dns-installed';
 const LABELS = {
   [SERVICE_NAME_LABEL]: NAME,
   'endpointslice.kubernetes.io/managed-by': 'cluster-dns-controller.kubelab',
 };
 
 export function clusterDnsController(
-  { client, informers }: ControllerDeps,
+  { client, informers, events, clock }: ControllerDeps,
   {
     'cluster-dns-ip': clusterIp,
     'cluster-domain': clusterDomain,
-  }: Pick<ControllerManagerFlags, 'cluster-dns-ip' | 'cluster-domain'>,
+    'cluster-dns-deployment': hasDeployment,
+  }: Pick<ControllerManagerFlags, 'cluster-dns-ip' | 'cluster-domain' | 'cluster-dns-deployment'>,
 ): ControllerSpec {
   const only = { namespace: NAMESPACE, fieldSelector: `metadata.name=${NAME}` };
   const addresses = splitList(clusterIp);
@@ -45,6 +52,19 @@ export function clusterDnsController(
     namespace: NAMESPACE,
     labelSelector: `kubernetes.io/service-name=${NAME}`,
   });
+  const deployments = informers.filtered(Deployment, {
+    namespace: NAMESPACE,
+    fieldSelector: `metadata.name=${COREDNS.name}`,
+  });
+  const warn = (deployment: Cached<Deployment>, what: string) => {
+    if (isNodeDnsDeployment(deployment))
+      events.event(
+        deployment,
+        'Warning',
+        'EditHasNoEffect',
+        `${what} has no effect, because every Ready node runs kubelab's DNS server.`,
+      );
+  };
 
   return {
     name: 'cluster-dns',
@@ -59,6 +79,11 @@ export function clusterDnsController(
       onAny(services, () => enqueue(KEY));
       onAny(endpoints, () => enqueue(KEY));
       onAny(slices, () => enqueue(KEY));
+      onAny(deployments, () => enqueue(KEY));
+      deployments.addHandler({
+        onUpdate: (before, after) => hasIgnoredEdit(before, after) && warn(after, 'The change'),
+        onDelete: (deployment) => warn(deployment, 'The deletion'),
+      });
     },
     async reconcile() {
       const service = services.get(KEY) ?? (await make());
@@ -71,6 +96,12 @@ export function clusterDnsController(
           ipFamilyOf(address),
         );
       await writeEndpoints();
+      const servers = dnsEndpoints(nodes.list(), ipFamilyOf(clusterIp)).flatMap(
+        ({ nodeName }) => nodeName ?? [],
+      );
+      if (servers.length > 0 && service.metadata.annotations?.[INSTALLED] === undefined)
+        await install(service, servers.length);
+      await writeDeployment(servers);
       return done;
     },
   };
@@ -85,17 +116,46 @@ export function clusterDnsController(
     return service;
   }
 
+  /** Creates the Deployment. Also gives the metrics port to a Service that an earlier version has created. */
+  async function install(service: Cached<Service>, replicas: number): Promise<void> {
+    if (hasDeployment) await ifFree(() => client.create(Deployment, dnsDeployment(replicas)));
+    const { metadata, spec } = service;
+    const annotations = { ...DNS_SCRAPE_ANNOTATIONS, ...metadata.annotations, [INSTALLED]: 'true' };
+    const missing = DNS_PORTS.filter(
+      ({ name, port }) => !spec.ports?.some((own) => own.name === name || own.port === port),
+    );
+    const ports = [...(spec.ports ?? []), ...missing];
+    await client.update(Service, {
+      ...service,
+      metadata: { ...metadata, annotations },
+      spec: { ...spec, ports },
+    });
+  }
+
+  async function writeDeployment(servers: readonly string[]): Promise<void> {
+    let deployment = deployments.get(`${NAMESPACE}/${COREDNS.name}`);
+    if (deployment === undefined || !isNodeDnsDeployment(deployment)) return;
+    const replicas = Math.max(1, servers.length);
+    if (deployment.spec.replicas !== replicas) {
+      if (deployment.status?.replicas === replicas) warn(deployment, 'Scaling');
+      deployment = await client.update(Deployment, { ...deployment, spec: { ...deployment.spec, replicas } });
+    }
+    const status = dnsStatus(deployment, servers, clock.now());
+    if (!semanticEqual(deployment.status, status))
+      await client.updateStatus(Deployment, { ...deployment, status });
+  }
+
   async function writeSlice(service: Cached<Service>, name: string, addressType: IpFamily): Promise<void> {
     const wanted = dnsEndpoints(nodes.list(), addressType);
     const found = slices.get(`${NAMESPACE}/${name}`);
+    const ports = DNS_PORTS.map((port) => ({ ...port }));
     if (found !== undefined) {
-      if (semanticEqual(found.endpoints, wanted)) return;
-      await client.update(EndpointSlice, { ...found, endpoints: wanted });
+      if (semanticEqual(found.endpoints, wanted) && found.ports?.length === ports.length) return;
+      await client.update(EndpointSlice, { ...found, ports, endpoints: wanted });
       return;
     }
     const ownerReferences = [newControllerRef(service, Service)];
     const metadata = { namespace: NAMESPACE, name, labels: LABELS, ownerReferences };
-    const ports = PORTS.map((port) => ({ ...port }));
     await ifFree(() => client.create(EndpointSlice, { metadata, addressType, ports, endpoints: wanted }));
   }
 

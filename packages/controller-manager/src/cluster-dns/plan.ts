@@ -1,4 +1,5 @@
 import type { ConfigMap, Endpoint, EndpointSubset, NewObject, Node, Service } from '@kubelab/api';
+import { COREDNS, defaultCorefile, DNS_PORTS, DNS_SCRAPE_ANNOTATIONS } from '@kubelab/api/cluster-dns';
 import { isNodeReady } from '@kubelab/api/conditions';
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 import { compareText } from '@kubelab/component-base/text';
@@ -7,16 +8,11 @@ import type { Cached } from '../shared/objects.ts';
 
 export const NAMESPACE = 'kube-system';
 export const NAME = 'kube-dns';
-const DNS_PORT = 53;
 const LABELS = {
   'k8s-app': 'kube-dns',
   'kubernetes.io/cluster-service': 'true',
   'kubernetes.io/name': 'kube-dns',
 };
-export const PORTS = [
-  { name: 'dns', protocol: 'UDP', port: DNS_PORT },
-  { name: 'dns-tcp', protocol: 'TCP', port: DNS_PORT },
-];
 
 /**
  * Builds the Service that pods use to resolve names. It has no selector, because the DNS servers run directly on every node, not in pods.
@@ -24,24 +20,16 @@ export const PORTS = [
 export function dnsService(clusterIPs: readonly string[]): NewObject<Service> {
   const both =
     clusterIPs.length > 1 ? { clusterIPs: [...clusterIPs], ipFamilyPolicy: 'PreferDualStack' } : {};
-  const ports = PORTS.map((port) => ({ ...port, targetPort: DNS_PORT }));
+  const ports = DNS_PORTS.map((port) => ({ ...port, targetPort: port.port }));
   return {
-    metadata: { namespace: NAMESPACE, name: NAME, labels: LABELS },
+    metadata: { namespace: NAMESPACE, name: NAME, labels: LABELS, annotations: DNS_SCRAPE_ANNOTATIONS },
     spec: { type: 'ClusterIP', clusterIP: clusterIPs[0], ...both, ports },
   };
 }
 
 /** Builds the Corefile ConfigMap. As in other clusters, users edit it to add DNS names or to forward domains to other DNS servers. */
 export function corefile(clusterDomain: string): NewObject<ConfigMap> {
-  const lines = [
-    '.:53 {',
-    `    kubernetes ${clusterDomain} in-addr.arpa ip6.arpa`,
-    '    forward . /etc/resolv.conf',
-    '    cache 30',
-    '}',
-    '',
-  ];
-  return { metadata: { namespace: NAMESPACE, name: 'coredns' }, data: { Corefile: lines.join('\n') } };
+  return { metadata: { ...COREDNS }, data: { Corefile: defaultCorefile(clusterDomain) } };
 }
 
 /** DNS-1: returns one endpoint for each Ready node. The DNS server on a node that is not Ready may not respond. */
@@ -60,6 +48,8 @@ export function dnsEndpoints(nodes: readonly Cached<Node>[], family: IpFamily = 
           addresses: [sliceAddress(address)],
           conditions: { ready: true, serving: true, terminating: false },
           nodeName,
+          // Pods ask their own node's server. Their queries then do not depend on another node, or on its host ports.
+          hints: { forNodes: [{ name: nodeName }] },
         },
       ];
     })
@@ -70,5 +60,5 @@ export function dnsEndpoints(nodes: readonly Cached<Node>[], family: IpFamily = 
 export function dnsSubsets(endpoints: readonly Endpoint[]): EndpointSubset[] {
   if (endpoints.length === 0) return [];
   const addresses = endpoints.map(({ addresses: [ip = ''], nodeName }) => ({ ip, nodeName }));
-  return [{ addresses, ports: PORTS.map((port) => ({ ...port })) }];
+  return [{ addresses, ports: DNS_PORTS.map((port) => ({ ...port })) }];
 }

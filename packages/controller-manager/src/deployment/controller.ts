@@ -19,6 +19,7 @@ import {
   ReplicaSet,
   semanticEqual,
 } from '@kubelab/api';
+import { isNodeDnsDeployment } from '@kubelab/api/cluster-dns';
 import type { ControllerDeps, ControllerSpec, ObjectKey, ReconcileContext, Result } from '@kubelab/client';
 import { done } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
@@ -64,7 +65,7 @@ export function deploymentController({ client, informers, events, clock }: Contr
 
   async function reconcile(key: ObjectKey, { log }: ReconcileContext): Promise<Result> {
     const deployment = deployments.get(key);
-    if (deployment === undefined) return done;
+    if (deployment === undefined || isNodeDnsDeployment(deployment)) return done;
     const matcher = matcherOf(deployment);
     if (matcher.isEmpty) {
       const why = 'This deployment is selecting all pods. A non-empty selector is required.';

@@ -284,7 +284,11 @@ test('DNS-1 the kube-dns EndpointSlice lists only the InternalIPs of Ready nodes
   });
   const { client, quiet, stop } = await startHarness(
     (deps) => [
-      clusterDnsController(deps, { 'cluster-dns-ip': '10.96.0.10', 'cluster-domain': 'cluster.local' }),
+      clusterDnsController(deps, {
+        'cluster-dns-ip': '10.96.0.10',
+        'cluster-domain': 'cluster.local',
+        'cluster-dns-deployment': true,
+      }),
     ],
     {
       prepare: (fake) =>

@@ -47,7 +47,7 @@ test('parseCorefile reports unsupported plugins and options, and settings that t
   const notices = (from: string, to: string) =>
     parseCorefile(usual.replace(from, to), 'cluster.local').notices;
   assert.deepEqual(notices('', ''), []);
-  assert.deepEqual(notices('errors', 'log'), ['the plugin log is not supported']);
+  assert.deepEqual(notices('errors', 'log'), []);
   assert.deepEqual(notices('max_concurrent 1000', 'force_tcp'), [
     'the option "force_tcp" of forward is not supported',
   ]);

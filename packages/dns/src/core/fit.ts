@@ -1,34 +1,41 @@
-import { encode, type OptAnswer, type Packet, TRUNCATED_RESPONSE } from 'dns-packet';
+import { CHECKING_DISABLED, DNSSEC_OK, encode, RECURSION_DESIRED, TRUNCATED_RESPONSE } from 'dns-packet';
 import { compressNames } from './compress.ts';
+import { ednsOf, FORMERR, type Query, type Reply } from './query.ts';
 
 /** The size of a datagram without EDNS (RFC 1035 §4.2.1). */
 const UDP_BYTES = 512;
-/** The largest datagram that this server accepts and sends. It fits every link without fragmentation. */
-const EDNS_BYTES = 1232;
+/** The most that fits into an IPv4 datagram. */
+const UDP_BYTES_MAX = 65_507;
+const TCP_BYTES = 65_535;
+export const OPCODE = 0x7800;
+const COOKIE = 10;
+
+/** Returns the size of the largest response that the client accepts. */
+export function bufferBytes({ packet, transport }: Query): number {
+  if (transport === 'tcp') return TCP_BYTES;
+  return Math.min(UDP_BYTES_MAX, Math.max(UDP_BYTES, ednsOf(packet)?.udpPayloadSize ?? 0));
+}
 
 /**
- * Encodes a response. If it does not fit into a datagram, drops the additional records, and then trailing answers. The TC (truncated) flag
- * makes resolvers retry over TCP. Resolvers without TCP support (musl before 1.2.4) still receive the addresses that fit.
+ * Encodes a response. If it does not fit, drops the additional records, and then trailing answers. The TC
+ * (truncated) flag makes resolvers retry over TCP. Resolvers without TCP support (musl before 1.2.4) still
+ * receive the addresses that fit.
  */
-export function encodeAnswer(packet: Packet, query: Packet, transport: 'udp' | 'tcp'): Uint8Array {
-  const edns = query.additionals?.find(({ type }) => type === 'OPT');
-  const complete = edns === undefined ? packet : withEdns(packet);
-  const whole = compressNames(encode(complete));
-  if (transport === 'tcp') return whole;
-  const most =
-    edns !== undefined && 'udpPayloadSize' in edns ? Math.max(UDP_BYTES, edns.udpPayloadSize) : UDP_BYTES;
+export function encodeReply(query: Query, reply: Reply): Uint8Array {
+  const most = bufferBytes(query);
+  const whole = encodeWhole(query, reply);
   if (whole.length <= most) return whole;
-
-  const bare = { ...packet, additionals: [], authorities: [] };
-  const encodeFirst = (count: number) => {
-    const answers = (packet.answers ?? []).slice(0, count);
-    const isWhole = answers.length === packet.answers?.length;
-    const part = { ...bare, answers, flags: (packet.flags ?? 0) | (isWhole ? 0 : TRUNCATED_RESPONSE) };
-    return compressNames(encode(edns === undefined ? part : withEdns(part)));
-  };
+  const encodeFirst = (count: number) =>
+    encodeWhole(query, {
+      ...reply,
+      flags: reply.flags | (count < reply.answers.length ? TRUNCATED_RESPONSE : 0),
+      answers: reply.answers.slice(0, count),
+      authorities: [],
+      additionals: [],
+    });
   // A binary search finds the greatest number of records that fits, whatever their sizes.
   let fits = 0;
-  let tooMany = (packet.answers?.length ?? 0) + 1;
+  let tooMany = reply.answers.length + 1;
   while (tooMany - fits > 1) {
     const middle = Math.floor((fits + tooMany) / 2);
     if (encodeFirst(middle).length <= most) fits = middle;
@@ -37,17 +44,32 @@ export function encodeAnswer(packet: Packet, query: Packet, transport: 'udp' | '
   return encodeFirst(fits);
 }
 
-/** Adds an OPT record, because the response to an EDNS query must also use EDNS (RFC 6891 §6.1.1). */
-function withEdns(packet: Packet): Packet {
-  const own: OptAnswer = {
-    type: 'OPT',
-    name: '.',
-    udpPayloadSize: EDNS_BYTES,
+function encodeWhole({ packet }: Query, { code, flags, answers, authorities, additionals }: Reply) {
+  // The response to an EDNS query must also use EDNS (RFC 6891 §6.1.1). Like CoreDNS, echo the client's cookie.
+  const edns = [ednsOf(packet) ?? []].flat().map((asked) => ({
+    ...asked,
     extendedRcode: 0,
     ednsVersion: 0,
-    flags: 0,
-    flag_do: false,
-    options: [],
-  };
-  return { ...packet, additionals: [...(packet.additionals ?? []), own] };
+    flags: asked.flags & DNSSEC_OK,
+    options: asked.options.filter(({ code: option }: { code: number }) => option === COOKIE).slice(0, 1),
+  }));
+  return compressNames(
+    encode({
+      type: 'response',
+      id: packet.id ?? 0,
+      flags: ((packet.flags ?? 0) & (OPCODE | RECURSION_DESIRED | CHECKING_DISABLED)) | flags | code,
+      questions: packet.questions?.slice(0, 1) ?? [],
+      answers: [...answers],
+      authorities: [...authorities],
+      additionals: [...additionals, ...edns],
+    }),
+  );
+}
+
+/** Builds the FORMERR response to an unparsable message from that message's header (RFC 1035 §4.1.1). */
+export function formatError(message: Uint8Array): Uint8Array {
+  const header = Uint8Array.from(message.subarray(0, 12));
+  header[2] = 0x80 | ((header[2] ?? 0) & 0x79);
+  header[3] = FORMERR;
+  return header.fill(0, 4);
 }

@@ -1,155 +1,108 @@
-/** Validates a Corefile as CoreDNS does, and describes what each of its server blocks serves. Pure. */
-import { parseIp } from '@kubelab/component-base/ip';
-import { domainsOfZone, isImport, type NamesConfig, namesConfig } from '@kubelab/api/corefile';
-import { type Line, readCorefile } from '@kubelab/api/corefile-syntax';
+/** Describes what each server block of a Corefile serves, and reads the arguments of its plugins. Pure. */
+import { domainsOfZone, isInDomain, labelCount } from '@kubelab/api/corefile';
+import type { Line } from '@kubelab/api/corefile-syntax';
+import { absolute } from './query.ts';
 
-export interface ServerBlock {
-  readonly zones: readonly { readonly domain: string; readonly port: number }[];
-  /** The block's plugins by name. */
-  readonly plugins: ReadonlyMap<string, Line>;
-  readonly names: NamesConfig;
-  /** The domains under which the `kubernetes` plugin serves the cluster's names, including the reverse zones. */
-  readonly clusterDomains: readonly string[];
-  readonly ttl: number;
-  /** The domains in which names without a `hosts` entry fail, because the plugin lacks `fallthrough`. */
-  readonly closedDomains: readonly string[];
-  /** The resolv.conf files that `forward` names. */
-  readonly resolvFiles: readonly string[];
-  /** One message for each setting that CoreDNS accepts but this server ignores. */
-  readonly notices: readonly string[];
+export interface Zone {
+  readonly domain: string;
+  readonly port: number;
 }
 
-const wordsOf = (text: string) => text.split(/\s+/);
+export interface ServerBlock {
+  readonly zones: readonly Zone[];
+  /** The block's lines by plugin name. */
+  readonly plugins: ReadonlyMap<string, readonly Line[]>;
+}
 
-/** The plugins that this server implements, with the options that it implements and those that it ignores. */
-const PLUGINS: ReadonlyMap<string, readonly [implemented: string, ignored: string]> = new Map([
-  ['cache', ['disable', 'success denial prefetch serve_stale servfail keepttl']],
-  ['errors', ['', 'consolidate stacktrace']],
-  [
-    'forward',
-    [
-      'max_concurrent',
-      `except force_tcp prefer_udp expire max_age max_idle_conns max_fails max_connect_attempts tls tls_servername policy health_check next
-      failfast_all_unhealthy_upstreams failover`,
-    ],
-  ],
-  ['health', ['lameduck', '']],
-  ['hosts', ['fallthrough', 'ttl no_reverse reload']],
-  [
-    'kubernetes',
-    [
-      'pods fallthrough ttl',
-      `endpoint tls kubeconfig apiserver_qps apiserver_burst apiserver_max_inflight namespaces namespace_labels labels endpoint_pod_names
-      noendpoints ignore multicluster startup_timeout`,
-    ],
-  ],
-  ['loadbalance', ['', 'reload prefer']],
-  ['log', ['', 'class']],
-  ['loop', ['', '']],
-  ['prometheus', ['', '']],
-  ['ready', ['', 'monitor']],
-  ['reload', ['', '']],
-]);
-
-/** The other plugins of CoreDNS. */
-const IGNORED_PLUGINS =
-  wordsOf(`any auto autopath azure bind bufsize cancel chaos clouddns debug dns64 dnssec dnstap erratic etcd file geoip
-  grpc grpc_server header https https3 import k8s_external local metadata minimal multisocket nomad nsid on pprof proxyproto quic rewrite
-  root route53 secondary sign template timeouts tls trace transfer tsig view whoami`);
-
-/** The default of the `kubernetes` plugin. */
-const TTL_SECONDS = 5;
-
-/** Throws an error with CoreDNS's message if the Corefile at `path` is invalid. */
-export function serverBlocks(
-  text: string,
-  path: string,
-  isFile: (path: string) => boolean,
-  env: NodeJS.Dict<string> = {},
-): ServerBlock[] {
-  const { blocks, problem } = readCorefile(text, env);
-  const at = ({ number }: { readonly number: number }) => `${path}:${number}`;
-  if (problem !== undefined) throw new Error(`${at(problem)} - ${problem.message}`);
-  const servers = blocks.map((server) =>
-    serverBlock(
-      server,
-      server.block.flatMap((line) => checkPlugin(line, at, isFile)),
+/** Throws an error with CoreDNS's message if two blocks have the same zone. */
+export function serverBlocks(blocks: readonly Line[]): ServerBlock[] {
+  const servers = blocks.map(({ words, block }) => ({
+    zones: words.flatMap((zone) =>
+      domainsOfZone(zone).map((domain) => ({ domain, port: Number(/:(\d+)$/.exec(zone)?.[1] ?? 53) })),
     ),
-  );
-  if (blocks.every(isImport)) throw new Error(`${path} has no server block`);
+    plugins: Map.groupBy(block, (line) => line.words[0] ?? ''),
+  }));
   const seen = new Set<string>();
   for (const { domain, port } of servers.flatMap(({ zones }) => zones)) {
-    const zone = `dns://${domain === '.' ? '' : domain}.:${port}`;
+    const zone = `dns://${absolute(domain)}:${port}`;
     if (seen.has(zone)) throw new Error(`cannot serve ${zone} - it is already defined`);
     seen.add(zone);
   }
   return servers;
 }
 
-/** Throws if the plugin's line is invalid. Returns a notice for each part that has no effect. */
-function checkPlugin(line: Line, at: (line: Line) => string, isFile: (path: string) => boolean): string[] {
-  const [name = '{', ...args] = line.words;
-  const failure = (message: string) => new Error(`plugin/${name}: ${message}`);
-  if (name === 'acl') throw failure('kubelab cannot enforce access rules');
-  if (IGNORED_PLUGINS.includes(name)) return [`the plugin ${name} is not supported`];
-  const [implemented, ignored = ''] = PLUGINS.get(name) ?? [];
-  if (implemented === undefined)
-    throw new Error(`${at(line)} - Error during parsing: Unknown directive '${name}'`);
-  if (name === 'forward') {
-    if (args.length < 2)
-      throw failure(
-        `${at(line)} - Error during parsing: Wrong argument count or unexpected line ending after '${line.words.at(-1)}'`,
-      );
-    const wrong = args.slice(1).find((server) => !isAddress(server) && !isFile(server));
-    if (wrong !== undefined) throw failure(`not an IP address or file: "${wrong}"`);
-  }
-  return line.block.flatMap((option) => {
-    const [key = '{', value] = option.words;
-    const isHostEntry = name === 'hosts' && value !== undefined && !wordsOf(ignored).includes(key);
-    const isOtherPodMode = key === 'pods' && value !== 'insecure';
-    if (isOtherPodMode || wordsOf(ignored).includes(key))
-      return [`the option "${option.words.join(' ')}" of ${name} is not supported`];
-    if (isHostEntry || wordsOf(implemented).includes(key)) return [];
-    throw failure(`${at(option)} - Error during parsing: unknown property '${key}'`);
-  });
+/**
+ * Completes the short Corefile of a lab from kubelab 0.4 or earlier, which is recognized by a `kubernetes` plugin
+ * without options. The nodes of such labs had these settings built in.
+ */
+export function withFormerDefaults(server: Line): Line {
+  const kubernetes = server.block.find(({ words }) => words[0] === 'kubernetes');
+  if (kubernetes === undefined || kubernetes.block.length > 0) return server;
+  const line = (...words: string[]): Line => ({ number: server.number, words, block: [] });
+  const zones = kubernetes.words.slice(1).filter((zone) => !zone.endsWith('.arpa'));
+  const options = new Map([
+    ['kubernetes', [line('pods', 'insecure'), line('fallthrough', 'in-addr.arpa', 'ip6.arpa')]],
+    ['hosts', [line('fallthrough')]],
+    ['cache', ['success', 'denial'].map((kind) => line('disable', kind, ...zones))],
+  ]);
+  const block = server.block.map((each) => ({
+    ...each,
+    block: [...each.block, ...(options.get(each.words[0] ?? '') ?? [])],
+  }));
+  return { ...server, block: [...block, line('loadbalance'), line('prometheus', ':9153')] };
 }
 
-function isAddress(server: string): boolean {
-  const place = server.replace(/^\w+:\/\//, '');
-  return [place, place.replace(/^\[?(.*?)\]?:\d+$/, '$1')].some((text) => parseIp(text) !== undefined);
-}
-
-function serverBlock(server: Line, notices: readonly string[]): ServerBlock {
-  const plugins = new Map(server.block.map((line) => [line.words[0] ?? '', line]));
-  const zones = (isImport(server) ? [] : server.words).flatMap((zone) =>
-    domainsOfZone(zone).map((domain) => ({ domain, port: Number(/:(\d+)$/.exec(zone)?.[1] ?? 53) })),
-  );
-  /** Returns the domains that follow the first `skipped` words of a plugin's line. The default is the block's own zones. */
-  const domainsOf = (line: Line | undefined, skipped: number) => {
-    if (line === undefined) return [];
-    const named = line.words.slice(skipped).flatMap(domainsOfZone);
-    return named.length > 0 ? named : zones.map(({ domain }) => domain);
-  };
-  const [kubernetes, hosts] = [plugins.get('kubernetes'), plugins.get('hosts')];
-  const names = namesConfig([server]);
-  const ttl = Number(optionOf(kubernetes, 'ttl')?.[0]);
-  return {
-    zones,
-    plugins,
-    names,
-    clusterDomains: domainsOf(kubernetes, 1),
-    ttl: Number.isInteger(ttl) && ttl >= 0 ? ttl : TTL_SECONDS,
-    closedDomains: optionOf(hosts, 'fallthrough') === undefined ? domainsOf(hosts, 2) : [],
-    resolvFiles: server.block.flatMap(({ words: [name, , ...to] }) =>
-      name === 'forward' ? to.filter((each) => !isAddress(each)) : [],
-    ),
-    notices: [
-      ...new Set([...notices, ...names.notices.filter((notice) => !/^the (plugin|option) /.test(notice))]),
-    ],
-  };
+/** Returns the arguments of each occurrence of a plugin's option. */
+export function optionsOf(plugin: Line | undefined, name: string): (readonly string[])[] {
+  return plugin?.block.filter(({ words }) => words[0] === name).map(({ words }) => words.slice(1)) ?? [];
 }
 
 /** Returns the arguments of a plugin's option, or undefined if the option is absent. */
 export function optionOf(plugin: Line | undefined, name: string): readonly string[] | undefined {
-  return plugin?.block.find(({ words }) => words[0] === name)?.words.slice(1);
+  return optionsOf(plugin, name).at(-1);
+}
+
+/** Returns the domains of these zones, or `otherwise` if there are none. */
+export function domainsOr(zones: readonly string[], otherwise: readonly string[]): readonly string[] {
+  return zones.length === 0 ? otherwise : zones.flatMap(domainsOfZone);
+}
+
+/** Returns the most specific of the domains that contain the name. */
+export function domainOf(name: string, domains: readonly string[]): string | undefined {
+  return domains
+    .filter((domain) => isInDomain(name, domain))
+    .sort((a, b) => labelCount(b) - labelCount(a))[0];
+}
+
+/** Returns the domains in which a plugin passes the names that it does not know to the next plugin. */
+export function fallthroughOf(plugin: Line): readonly string[] {
+  const zones = optionOf(plugin, 'fallthrough');
+  return zones === undefined ? [] : domainsOr(zones, ['.']);
+}
+
+export function integerOf(text: string | undefined, what: string, least: number, most: number): number {
+  if (!/^\d+$/.test(text ?? '') || Number(text) < least || Number(text) > most)
+    throw new Error(`${what} must be in range [${least}, ${most}]: ${text ?? 'no value'}`);
+  return Number(text);
+}
+
+const POSIX_CLASSES: ReadonlyMap<string, string> = new Map([
+  ['alnum', '0-9A-Za-z'],
+  ['alpha', 'A-Za-z'],
+  ['digit', '0-9'],
+  ['lower', 'a-z'],
+  ['xdigit', '0-9A-Fa-f'],
+]);
+
+/** Compiles a regular expression in Go's syntax. Names are matched in lower case. */
+export function goRegExp(pattern: string): RegExp {
+  const source = pattern
+    .replace(/^\(\?i\)/, '')
+    .replaceAll('(?P<', '(?<')
+    .replaceAll(/\[:(\w+):\]/g, (whole, name: string) => {
+      const range = POSIX_CLASSES.get(name);
+      if (range === undefined) throw new Error(`the character class ${whole} is not supported`);
+      return range;
+    });
+  return new RegExp(source, pattern.startsWith('(?i)') ? 'i' : '');
 }

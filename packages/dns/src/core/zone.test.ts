@@ -21,6 +21,7 @@ const services: Record<string, Service> = {
     spec: { clusterIP: '10.96.0.8', clusterIPs: ['10.96.0.8', 'fd00:96::8'], type: 'ClusterIP', ports },
   },
   'dual-db': { metadata: meta('dual-db'), spec: { clusterIP: 'None', type: 'ClusterIP', ports } },
+  ip: { metadata: meta('ip'), spec: { type: 'ExternalName', externalName: '192.0.2.1' } },
   out: { metadata: meta('out'), spec: { type: 'ExternalName', externalName: 'example.org' } },
 };
 const slice: EndpointSlice = {
@@ -139,11 +140,25 @@ suite('cluster zone', () => {
       'SRV',
       ['db-0', '10-244-0-3', 'fd00--3'].map((host) => ({
         priority: 0,
-        weight: 33,
+        weight: 25,
         port: 8080,
         target: `${host}.dual-db.default.svc.cluster.local`,
       })),
     ],
+    [
+      'an endpoint has the SRV records of its own ports',
+      'db-0.db.default.svc.cluster.local',
+      'SRV',
+      [{ priority: 0, weight: 100, port: 8080, target: 'db-0.db.default.svc.cluster.local' }],
+    ],
+    [
+      'a port has the addresses of its Service',
+      '_http._tcp.web.default.svc.cluster.local',
+      'A',
+      ['10.96.0.7'],
+    ],
+    ['the parent of pod names exists', 'default.pod.cluster.local', 'A', []],
+    ['an ExternalName cannot be an IP address', 'ip.default.svc.cluster.local', 'A', 'unknown'],
     ['an unknown port does not exist', '_ftp._tcp.web.default.svc.cluster.local', 'SRV', 'unknown'],
   ];
   for (const [title, name, type, want] of cases) {

@@ -1,53 +1,54 @@
 /** Opens the ports that a Corefile names: those of its zones, and those of the plugins `health`, `ready` and `prometheus`. */
 import { networkInterfaces } from 'node:os';
 import {
+  errorMessage,
   listen,
   type Logger,
+  type Metrics,
   METRICS_CONTENT_TYPE,
-  metricsText,
-  processMetrics,
-  Tally,
 } from '@kubelab/component-base';
 import { http, sendText } from '@kubelab/component-base/http';
-import type { Resolve } from '../resolver.ts';
+import type { Resolve } from '../core/query.ts';
+import type { ServerBlock } from '../core/server-blocks.ts';
 import { DnsListener } from '../server.ts';
-import type { Zone } from './zones.ts';
 
 export interface ListenerDeps {
   readonly log: Logger;
+  readonly metrics: Metrics;
   readonly isReady: () => boolean;
-  /** Returns the function that currently answers the queries to a port. */
-  readonly resolverOf: (port: number) => Resolve;
+  readonly resolve: Resolve;
 }
 
 type Close = () => void;
 type Page = readonly [code: number, body: string, type?: string];
+type GetPage = () => Page | Promise<Page>;
 
 export class Listeners {
   readonly #deps: ListenerDeps;
   readonly #open = new Map<string, Close>();
-  readonly #requests = new Tally(
-    'coredns_dns_requests_total',
-    'Counter of DNS requests made per protocol and type.',
-  );
 
   constructor(deps: ListenerDeps) {
     this.#deps = deps;
   }
 
-  /** Opens the ports of these zones, and then closes all others. A port that is already open loses no query. */
-  async follow(zones: readonly Zone[]): Promise<void> {
+  /** Opens the ports of these blocks, and then closes all others. A port that is already open loses no query. */
+  async follow(blocks: readonly ServerBlock[]): Promise<void> {
     const wanted = new Map<string, () => Promise<Close>>();
-    const metrics = () => metricsText([this.#requests.family, ...processMetrics()]);
-    const pages: readonly (readonly [plugin: string, address: string, path: string, page: () => Page])[] = [
+    const { metrics } = this.#deps;
+    const pages: readonly (readonly [plugin: string, address: string, path: string, page: GetPage])[] = [
       ['health', ':8080', '/health', () => [200, 'OK']],
       ['ready', ':8181', '/ready', () => (this.#deps.isReady() ? [200, 'OK'] : [503, 'kubernetes'])],
-      ['prometheus', 'localhost:9153', '/metrics', () => [200, metrics(), METRICS_CONTENT_TYPE]],
+      [
+        'prometheus',
+        'localhost:9153',
+        '/metrics',
+        async () => [200, await metrics.text(), METRICS_CONTENT_TYPE],
+      ],
     ];
-    for (const { port, block } of zones) {
-      wanted.set(`dns ${port}`, () => this.#serveDns(port));
+    for (const { zones, plugins } of blocks) {
+      for (const { port } of zones) wanted.set(`dns ${port}`, () => this.#serveDns(port));
       for (const [plugin, usual, path, page] of pages) {
-        const [name, address = usual] = block.plugins.get(plugin)?.words ?? [];
+        const [name, address = usual] = plugins.get(plugin)?.[0]?.words ?? [];
         if (name !== undefined) wanted.set(`${name} ${address}`, () => servePage(address, path, page));
       }
     }
@@ -56,28 +57,24 @@ export class Listeners {
   }
 
   async #serveDns(port: number): Promise<Close> {
-    const { log, resolverOf } = this.#deps;
     const hasIpv6 = Object.values(networkInterfaces()).some((list) =>
       list?.some(({ family }) => family === 'IPv6'),
     );
-    const listener = new DnsListener({
-      address: hasIpv6 ? '::' : '0.0.0.0',
-      port,
-      log,
-      resolve: (...query) => resolverOf(port)(...query),
-      onQuestion: (proto, type) => this.#requests.add({ proto, type }),
-    });
+    const listener = new DnsListener({ ...this.#deps, address: hasIpv6 ? '::' : '0.0.0.0', port });
     await listener.start();
     return () => listener.stop();
   }
 }
 
-async function servePage(address: string, path: string, page: () => Page): Promise<Close> {
+async function servePage(address: string, path: string, page: GetPage): Promise<Close> {
   const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   if (port === undefined) throw new Error(`address ${address}: missing port in address`);
   const server = http.createServer(({ url = '' }, response) => {
-    const [code, body, type] = url.split('?')[0] === path ? page() : [404, '404 page not found\n'];
-    sendText(response, code, body, type);
+    if (url.split('?')[0] !== path) return sendText(response, 404, '404 page not found\n');
+    Promise.resolve(page()).then(
+      ([code, body, type]) => sendText(response, code, body, type),
+      (error: unknown) => sendText(response, 500, `${errorMessage(error)}\n`),
+    );
   });
   await listen(server, { port: Number(port), host: host || undefined });
   return () => server.close().closeAllConnections();

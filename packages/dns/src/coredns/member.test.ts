@@ -15,8 +15,11 @@ import { eventually, freePort } from '@kubelab/component-base/testing';
 import { coredns } from './member.ts';
 
 const WEB = 'web.default.svc';
-/** Shortens the wait between two reads of the Corefile. */
-const clock: Clock = { ...realClock, sleep: (ms, signal) => realClock.sleep(ms === 2000 ? 20 : ms, signal) };
+/** Shortens the wait between two reads of the Corefile, and before the probe for loops. */
+const clock: Clock = {
+  ...realClock,
+  sleep: (ms, signal) => realClock.sleep(ms === 2000 || ms === 1000 ? 20 : ms, signal),
+};
 
 /** Starts a server with these plugins in the block for all names. `PORT` stands for the server's own port. */
 async function serve(t: TestContext, plugins: string) {
@@ -53,7 +56,7 @@ test('cluster names are served under each zone of the kubernetes plugin, and und
   ];
   assert.deepEqual(answers, ['10.96.0.7', '10.96.0.7', 'ESERVFAIL']);
   assert.deepEqual(await resolver.reverse('10.96.0.7'), [`${WEB}.one.local`]);
-  await logs(/^127\.0\.0\.1 - \d+ "A IN web\.default\.svc\.one\.local\. udp \d+" NOERROR$/);
+  await logs(/^127\.0\.0\.1:\d+ - \d+ "A IN web\.default\.svc\.one\.local\. udp \d+ false \d+" NOERROR /);
   await logs(/^plugin\/errors: 2 web\.default\.svc\.cluster\.local\. A: no next plugin found$/);
 });
 

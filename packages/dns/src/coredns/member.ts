@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { checkCorefile } from '@kubelab/api/corefile-check';
 import { createClient, createInformerFactory, inClusterConfig, loadKubeconfig } from '@kubelab/client';
 import {
   type ComponentContext,
@@ -8,13 +9,13 @@ import {
   type FlagSpecs,
   parseDuration,
 } from '@kubelab/component-base';
-import { harmless } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
-import { encode, type Packet, RECURSION_DESIRED } from 'dns-packet';
+import { buildChains, type Chains, FAILED_RELOADS } from '../chain.ts';
+import { failure, REFUSED } from '../core/query.ts';
 import { optionOf, serverBlocks } from '../core/server-blocks.ts';
-import { clusterView } from '../view.ts';
+import { upstreamServers } from '../upstream.ts';
+import { type Cluster, SYNC_MS, watchCluster } from '../view.ts';
 import { Listeners } from './listeners.ts';
-import { answerFrom, type Zone, zonesOf } from './zones.ts';
 
 const flags = {
   conf: { type: 'string', default: 'Corefile', description: 'the Corefile; also accepted as -conf' },
@@ -29,12 +30,8 @@ type Context = ComponentContext<typeof flags>;
 const RELOAD_MS = 2000;
 /** The period of kubeadm's readiness probe. A lab probes more often, and a line for each probe would bury the cause in the log. */
 const WAITING_LOG_MS = 10_000;
-/** Queries are answered after this long even if the caches are empty, so that external names resolve while the API is down. */
-const SYNC_MS = 5000;
-const LOOP_PROBES_MAX = 10;
-const LOOP_PROBE_MS = 1000;
 
-/** Cluster DNS for the pods of the Deployment `coredns`. Unlike `dns`, it serves only what its Corefile says. */
+/** Cluster DNS for the pods of the Deployment `coredns`. Unlike `dns`, it exits if its Corefile is invalid. */
 export const coredns: ComponentOptions<typeof flags> = {
   name: 'coredns',
   summary: "Serves cluster DNS in a pod, with CoreDNS's command line and Corefile.",
@@ -47,49 +44,46 @@ export const coredns: ComponentOptions<typeof flags> = {
       ? { argv: argv.map((word) => word.replace(/^-(?=\w\w)/, '--')), notices: [] }
       : undefined,
   async start(context) {
-    const { flags, log, clock, signal, onStop, beforeStop } = context;
-    let zones: readonly Zone[] = [];
-    let cluster: Awaited<ReturnType<typeof watchCluster>> | undefined;
-    // A query for this name can only be this server's own, so it has been forwarded in a loop.
-    const probeName = `${context.random.int(2 ** 30)}.${context.random.int(2 ** 30)}`;
+    const { flags, log, clock, metrics, signal, onStop, beforeStop } = context;
+    let chains: Chains | undefined;
+    let cluster: Cluster | undefined;
     let waitingLoggedAtMs = -Infinity;
     const listeners = new Listeners({
       log,
+      metrics,
       isReady() {
-        if (cluster?.hasSynced === false && clock.monotonic() - waitingLoggedAtMs >= WAITING_LOG_MS) {
+        if (cluster?.hasSynced() === false && clock.monotonic() - waitingLoggedAtMs >= WAITING_LOG_MS) {
           waitingLoggedAtMs = clock.monotonic();
           log.info('plugin/ready: Still waiting on: "kubernetes"');
         }
-        return cluster?.hasSynced ?? true;
+        return cluster?.hasSynced() ?? true;
       },
-      resolverOf: (port) => (query, message, transport, client) => {
-        const name = query.questions?.[0]?.name ?? '';
-        if (name.startsWith(probeName))
-          context.fatal(
-            `plugin/loop: Loop (${client.replace('::ffff:', '')} -> :${port}) detected for zone "${name.slice(probeName.length + 1)}."`,
-          );
-        return answerFrom(
-          zones.filter((zone) => zone.port === port),
-          log,
-        )(query, message, transport, client);
-      },
+      resolve: async (query) => chains?.resolve(query) ?? failure(REFUSED),
     });
-    onStop(() => listeners.follow([]));
-    const having = (plugin: string) => zones.filter(({ block }) => block.plugins.has(plugin));
+    onStop(() => {
+      chains?.stop();
+      return listeners.follow([]);
+    });
+    const having = (plugin: string) =>
+      chains?.blocks.flatMap(({ plugins }) => plugins.get(plugin) ?? []) ?? [];
 
     async function load(text: string): Promise<void> {
-      const blocks = serverBlocks(text, flags.conf, pathExists, context.env);
-      for (const notice of blocks.flatMap(({ notices }) => notices))
-        log.warn(`A part of the Corefile has no effect: ${notice}`);
-      if (blocks.some(({ plugins }) => plugins.has('kubernetes'))) cluster ??= await watchCluster(context);
-      const next = await zonesOf(blocks, cluster?.view, clock);
-      await listeners.follow(next);
-      zones = next;
-      for (const { domain, port } of zones) log.info(`serving ${domain}:${port}`);
-      for (const zone of having('loop'))
-        void probeLoop(zone, probeName, context).catch(
-          harmless('a probe without an answer has found no loop'),
-        );
+      const { blocks, notices } = checkCorefile(text, flags.conf, pathExists, context.env);
+      for (const notice of notices) log.warn(`A part of the Corefile has no effect: ${notice}`);
+      const next = await buildChains(serverBlocks(blocks), {
+        ...context,
+        cluster: async () => (cluster ??= await connect(context)),
+        serversIn: (path) => upstreamServers([path]),
+        onLoop: (message) => context.fatal(message),
+      });
+      await listeners.follow(next.blocks).catch((error: unknown) => {
+        next.stop();
+        throw error;
+      });
+      chains?.stop();
+      chains = next;
+      for (const { domain, port } of next.blocks.flatMap(({ zones }) => zones))
+        log.info(`serving ${domain}:${port}`);
     }
 
     let text = await readFile(flags.conf, 'utf8').catch((error: unknown) => {
@@ -97,7 +91,7 @@ export const coredns: ComponentOptions<typeof flags> = {
     });
     await load(text);
     beforeStop(async () => {
-      const [lameduck = '0s'] = optionOf(having('health')[0]?.block.plugins.get('health'), 'lameduck') ?? [];
+      const [lameduck = '0s'] = optionOf(having('health')[0], 'lameduck') ?? [];
       log.info(`plugin/health: Going into lameduck mode for ${lameduck}`);
       await clock.sleep(parseDuration(lameduck) ?? 0);
     });
@@ -113,7 +107,10 @@ export const coredns: ComponentOptions<typeof flags> = {
         if (current === text) continue;
         await load((text = current)).then(
           () => log.info('Reloading complete'),
-          (err: unknown) => log.error('plugin/reload: Corefile changed but reload failed', { err }),
+          (err: unknown) => {
+            metrics.add(FAILED_RELOADS, {});
+            log.error('plugin/reload: Corefile changed but reload failed', { err });
+          },
         );
       }
     }
@@ -121,7 +118,7 @@ export const coredns: ComponentOptions<typeof flags> = {
   },
 };
 
-async function watchCluster(context: Context) {
+async function connect(context: Context): Promise<Cluster> {
   const { flags, env, clock, signal, onStop } = context;
   const options = { userAgent: 'coredns' };
   const config = await (flags.kubeconfig === undefined
@@ -130,30 +127,9 @@ async function watchCluster(context: Context) {
   const client = createClient(config, context);
   onStop(() => client.close({ isFinal: true }));
   const informers = createInformerFactory(client, context);
-  const cluster = { view: clusterView(informers, ''), hasSynced: false };
-  informers.start(signal);
-  const synced = informers.waitForSync(signal).then(() => (cluster.hasSynced = true));
-  await Promise.race([synced, clock.sleep(SYNC_MS, signal)]);
+  const cluster = watchCluster(informers, clock, signal);
+  await Promise.race([informers.waitForSync(signal), clock.sleep(SYNC_MS, signal)]);
   return cluster;
-}
-
-/** Sends a query that comes back to this server if the zone forwards in a loop. Repeats it until an upstream server answers. */
-async function probeLoop(
-  { domain, resolve }: Zone,
-  probeName: string,
-  { clock, signal }: Context,
-): Promise<void> {
-  const name = domain === '.' ? probeName : `${probeName}.${domain}`;
-  const query: Packet = {
-    type: 'query',
-    id: 1,
-    flags: RECURSION_DESIRED,
-    questions: [{ type: 'HINFO', name }],
-  };
-  for (let probes = 0; probes < LOOP_PROBES_MAX; probes++) {
-    if ((await resolve(query, encode(query), 'udp', '')) instanceof Uint8Array) return;
-    await clock.sleep(LOOP_PROBE_MS, signal);
-  }
 }
 
 /** Converts a JSON log line to the format of CoreDNS, which guides quote and scripts search for. */

@@ -181,6 +181,8 @@ export interface LabDescription extends DriverCapabilities, RequiredCapabilities
    * bound to such a node, and upstream's pod garbage collector would delete them.
    */
   readonly keepsPodsWithoutNode: boolean;
+  /** Whether a Deployment can represent the nodes' DNS servers. Upstream's controller would create pods for it. */
+  readonly canShowDnsDeployment: boolean;
   /** The type of the key that signs service account tokens. An EC key is much faster to generate. */
   readonly tokenKey: 'ec' | 'rsa';
   /** For a node that joined another lab, the addresses of that lab. Undefined for a lab that runs its own control plane. */
@@ -225,6 +227,7 @@ function resolve(plan: LabPlan): LabDescription {
       canReadEtcdFiles && etcd.length > 0 && etcd.every(({ runsAs }) => runsAs !== 'static-pod'),
     hasGrpcApi: isOwn('apiserver'),
     hasBuiltInRoles: isOwn('apiserver'),
+    canShowDnsDeployment: isOwn('controller-manager'),
     keepsPodsWithoutNode: isOwn('controller-manager'),
     tokenKey: plan.light === true ? 'ec' : 'rsa',
     remote: plan.joined,

@@ -22,6 +22,7 @@ const OWN_FLAGS: ReadonlySet<string> = new Set([
   'kind-addons',
   'default-storage-class',
   'cluster-dns-ip',
+  'cluster-dns-deployment',
   'cluster-domain',
   'load-balancer-range',
   'gateway-api',

@@ -309,13 +309,14 @@ function addonsFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
 
 /** Returns the flags for the controllers that exist only in kubelab. */
 function addonSettings(plan: LabPlan) {
-  const { hasPodNetwork, hasBuiltInRoles, hasSystemd } = describeLab(plan);
+  const { hasPodNetwork, hasBuiltInRoles, hasSystemd, canShowDnsDeployment } = describeLab(plan);
   return {
     // A kubeadm cluster has no default class, so a claim without a class binds to a volume that the administrator has created.
     'default-storage-class': hasSystemd ? false : undefined,
     'kind-addons': hasKindObjects(plan) || undefined,
     // With kubeadm's objects, `kube-dns` is an ordinary Service that selects the CoreDNS pods.
     'cluster-dns-ip': hasKubeadmObjects(plan) ? '' : plan.dnsIp,
+    'cluster-dns-deployment': canShowDnsDeployment ? undefined : false,
     'cluster-domain': plan.clusterDomain,
     // LoadBalancer Services get addresses from the upper end of the members' subnet. With the docker driver, the IPv4 range is `auto`,
     // because the container engine chooses the subnet.

@@ -13,6 +13,7 @@ const ONLY_OURS: ReadonlySet<string> = new Set([
   'master',
   // The controllers that use the following flags run in a separate kubelab process, `addons-1`.
   'cluster-dns-ip',
+  'cluster-dns-deployment',
   'cluster-domain',
   'load-balancer-range',
   'gateway-api',

@@ -4,6 +4,8 @@ import type { ConfigMap } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { configMapKeyErrors } from '../../names.ts';
+import { COREDNS } from '../../network/cluster-dns.ts';
+import { corefileWarnings } from '../../network/corefile-check.ts';
 import { because, type Errors } from '../shared/checks.ts';
 import { byPlainName } from '../shared/quota.ts';
 import { withNameAndAge } from '../shared/table.ts';
@@ -11,6 +13,7 @@ import { withNameAndAge } from '../shared/table.ts';
 export const configMapRules: KindRules<ConfigMap> = {
   applyDefaults: defaultConfigMap,
   validate: validateConfigMap,
+  warnings: configMapWarnings,
   quota: byPlainName,
   printer: withNameAndAge(['Name', 'Data', 'Age'], ({ data, binaryData }) => [
     Object.keys(data ?? {}).length + Object.keys(binaryData ?? {}).length,
@@ -20,6 +23,12 @@ export const configMapRules: KindRules<ConfigMap> = {
 /** Removes `data` if it is null. Upstream also defaults `data` to an empty map, but clients never see that. */
 function defaultConfigMap(map: ConfigMap): void {
   if (map.data === null) delete map.data;
+}
+
+function configMapWarnings({ metadata, data }: ConfigMap, old: ConfigMap | undefined): string[] {
+  const text = data?.['Corefile'];
+  const isCorefile = metadata.name === COREDNS.name && metadata.namespace === COREDNS.namespace;
+  return isCorefile && text !== undefined && text !== old?.data?.['Corefile'] ? corefileWarnings(text) : [];
 }
 
 export const BYTES_MAX = 1024 * 1024;

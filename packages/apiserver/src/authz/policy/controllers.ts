@@ -41,7 +41,9 @@ function rulesByOwnController(): Record<string, PolicyRule[]> {
   return {
     'cluster-dns-controller': [
       allow('create').of('', 'services configmaps endpoints endpoints/restricted'),
-      allow('update').of('', 'endpoints services/finalizers', 'kube-dns'),
+      allow('update').of('', 'endpoints services services/finalizers', 'kube-dns'),
+      allow('create').of('apps', 'deployments'),
+      allow('update').of('apps', 'deployments deployments/status', 'coredns'),
       allow('create update').of('discovery.k8s.io', 'endpointslices'),
     ],
     'gateway-api-installer': [

@@ -17,7 +17,7 @@ export interface AddedBinding {
 }
 
 /** Roles that upstream's API server does not create. */
-const OWN = /^(kubelab:|kubeadm:|system:controller:(cluster-dns-controller|.*-installer)$)/;
+const OWN = /^(kubelab:|kubeadm:|system:coredns$|system:controller:(cluster-dns-controller|.*-installer)$)/;
 
 /** Roles that upstream's API server creates but does not bind. */
 const UNBOUND: ReadonlySet<string> = new Set([

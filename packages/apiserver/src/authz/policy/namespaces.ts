@@ -10,10 +10,14 @@ export const namespaceRoles: readonly BootstrapNamespaceRole[] = [
     subjects: [user('kubelab:members')],
   },
   {
-    // Lets the DNS server read the Corefile, which users can edit.
+    // Lets the DNS server read the Corefile, and follow and report restarts of its Deployment.
     namespace: 'kube-system',
     name: 'system:kube-dns',
-    rules: [allow(READ).of('', 'configmaps', 'coredns')],
+    rules: [
+      allow(READ).of('', 'configmaps', 'coredns'),
+      allow(READ).of('apps', 'deployments', 'coredns'),
+      allow('patch').of('apps', 'deployments/status', 'coredns'),
+    ],
     subjects: [user('system:kube-dns'), serviceAccount('kube-system', 'kube-dns')],
   },
   {

@@ -1,5 +1,6 @@
 /** kubeadm's workloads in `kube-system`. Their containers run kubelab's programs with upstream's command lines. Pure. */
 import type { DaemonSet, Deployment, NewObject, PodSpec } from '@kubelab/api';
+import { DNS_PORTS } from '@kubelab/api/cluster-dns';
 import { ADDON_PROGRAMS, addonImage } from '@kubelab/lab/plan';
 
 export const NAMESPACE = 'kube-system';
@@ -9,11 +10,6 @@ export const PROXY_LABELS = { 'k8s-app': 'kube-proxy' };
 export const BOOTSTRAPPED = { 'kubernetes.io/bootstrapping': 'true' };
 export const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 export const PROXY_FOLDER = '/var/lib/kube-proxy';
-export const DNS_PORTS = [
-  { name: 'dns', protocol: 'UDP', port: 53 },
-  { name: 'dns-tcp', protocol: 'TCP', port: 53 },
-];
-export const METRICS_PORT = { name: 'metrics', protocol: 'TCP', port: 9153 };
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -47,7 +43,7 @@ export function coredns(usesHostPrograms: boolean, affinity = ON_DIFFERENT_NODES
         name: 'coredns',
         image: addonImage('coredns'),
         args: ['-conf', '/etc/coredns/Corefile'],
-        ports: [...DNS_PORTS, METRICS_PORT, ...probePorts].map(({ port, ...rest }) => ({
+        ports: [...DNS_PORTS, ...probePorts].map(({ port, ...rest }) => ({
           ...rest,
           containerPort: port,
         })),

@@ -1,6 +1,5 @@
 /** The objects that kind and kubeadm create in a new cluster, with the values of this lab. Pure. */
 import {
-  ClusterRole,
   ClusterRoleBinding,
   ConfigMap,
   DaemonSet,
@@ -12,6 +11,7 @@ import {
   ServiceAccount,
   StorageClass,
 } from '@kubelab/api';
+import { defaultCorefile, DNS_PORTS, DNS_SCRAPE_ANNOTATIONS } from '@kubelab/api/cluster-dns';
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
 import {
@@ -31,9 +31,7 @@ import {
   BOOTSTRAPPED,
   coredns,
   DNS_LABELS,
-  DNS_PORTS,
   kubeProxy,
-  METRICS_PORT,
   NAMESPACE,
   PROXY_FOLDER,
 } from './kubeadm-workloads.ts';
@@ -64,7 +62,7 @@ export function addonObjects(plan: LabPlan): AddonObject[] {
     ...addon('kindnet', typed(DaemonSet, kindnetDaemonSet())),
     ...addon(
       'coredns',
-      configMap('coredns', { Corefile: corefile(plan) }),
+      configMap('coredns', { Corefile: defaultCorefile(plan.clusterDomain) }),
       typed(Service, dnsService(plan)),
       ...dnsWorkload(plan),
     ),
@@ -98,18 +96,7 @@ function proxyObjects(plan: LabPlan): AddonObject[] {
 function dnsWorkload(plan: LabPlan): AddonObject[] {
   const { hasPodNetwork, usesHostPrograms } = describeLab(plan);
   if (!runsInPods(plan, 'coredns')) return [typed(Deployment, builtInCoredns(hasPodNetwork))];
-  const verbs = ['list', 'watch'];
-  return [
-    typed(ClusterRole, {
-      metadata: { name: 'system:coredns', labels: BOOTSTRAPPED },
-      rules: [
-        { apiGroups: [''], resources: ['endpoints', 'services', 'pods', 'namespaces'], verbs },
-        { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs },
-      ],
-    }),
-    binding('system:coredns', 'system:coredns', 'coredns'),
-    typed(Deployment, coredns(usesHostPrograms, hasKindObjects(plan) ? ON_CONTROL_PLANE : undefined)),
-  ];
+  return [typed(Deployment, coredns(usesHostPrograms, hasKindObjects(plan) ? ON_CONTROL_PLANE : undefined))];
 }
 
 function binding(name: string, role: string, account: string): AddonObject {
@@ -148,38 +135,13 @@ function configMap(name: string, data: Record<string, string>): AddonObject {
 function dnsService(plan: LabPlan): NewObject<Service> {
   const labels = { ...DNS_LABELS, 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' };
   return {
-    metadata: { namespace: NAMESPACE, name: 'kube-dns', labels },
+    metadata: { namespace: NAMESPACE, name: 'kube-dns', labels, annotations: DNS_SCRAPE_ANNOTATIONS },
     spec: {
       clusterIP: splitList(plan.dnsIp)[0],
       selector: DNS_LABELS,
-      ports: runsInPods(plan, 'coredns') ? [...DNS_PORTS, METRICS_PORT] : DNS_PORTS,
+      ports: [...DNS_PORTS],
     },
   };
-}
-
-/** Returns the Corefile with kubeadm's lines and indentation, because scripts that edit it with `sed` rely on them. */
-export function corefile({ clusterDomain }: Pick<LabPlan, 'clusterDomain'>): string {
-  return `.:53 {
-    errors
-    health {
-       lameduck 5s
-    }
-    ready
-    kubernetes ${clusterDomain} in-addr.arpa ip6.arpa {
-       pods insecure
-       fallthrough in-addr.arpa ip6.arpa
-       ttl 30
-    }
-    prometheus :9153
-    forward . /etc/resolv.conf {
-       max_concurrent 1000
-    }
-    cache 30
-    loop
-    reload
-    loadbalance
-}
-`;
 }
 
 /** Returns the user's flags for kube-proxy. They are read from the first node, because a kind configuration sets the same on all nodes. */

@@ -2,6 +2,7 @@
  * Explains why the pods of a Deployment, ReplicaSet, ReplicationController, StatefulSet or DaemonSet are not all up to date and available.
  */
 import type { DaemonSet, Deployment, Node, Pod, ReplicaSet, StatefulSet } from '@kubelab/api';
+import { isNodeDnsDeployment } from '@kubelab/api/cluster-dns';
 import { getCondition } from '@kubelab/api/conditions';
 import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
 import { isPodActive, isTerminating } from '@kubelab/api/pods';
@@ -113,7 +114,13 @@ export const rolloutRules: Rules<Workload, Related> = {
       );
     }
     if (subject.kind === 'DaemonSet' && wanted === 0) return whyNoNodes(facts, counts);
-    if (isComplete && (facts.active?.length ?? wanted) >= wanted) {
+    // The DNS servers on the nodes have no ReplicaSet, so the Deployment owns no pods.
+    const isNodeDns = subject.kind === 'Deployment' && isNodeDnsDeployment(workload as Deployment);
+    if (isNodeDns && updated < present) {
+      const next = `Read their log with ${kubectl(facts, 'logs', '-l', 'k8s-app=kube-dns')}.`;
+      return because('controller', 'Some DNS servers have not restarted yet.', [counts], next);
+    }
+    if (isComplete && (isNodeDns || (facts.active?.length ?? wanted) >= wanted)) {
       const state =
         wanted === 0
           ? 'is scaled to 0 replicas'

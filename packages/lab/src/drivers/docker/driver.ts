@@ -329,7 +329,7 @@ export class DockerDriver implements Driver {
     const family = plan.ipFamily === 'ipv6' ? 6 : 4;
     const script = `const {Resolver,lookup}=require('dns').promises;const r=new Resolver({timeout:500,tries:1});
       lookup('${node.name}',4).then((own)=>{r.setServers([own.address]);return r.resolve${family}('${name}')})
-      .then(()=>process.exit(0),()=>process.exit(1))`;
+      .then(()=>process.exit(0),(e)=>process.exit(+!(e.syscall!='getaddrinfo'&&/^E(SERVFAIL|NOTFOUND|NODATA|REFUSED)$/.test(e.code))))`;
     // After any failure, the caller tries again until its deadline.
     return (await tryDocker('exec', containerName(plan, node), 'node', '-e', script)) !== undefined;
   }

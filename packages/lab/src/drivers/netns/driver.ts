@@ -187,9 +187,9 @@ export class NetnsDriver extends ProcessDriver {
     try {
       const found = plan.ipFamily === 'ipv6' ? resolver.resolve6(name) : resolver.resolve4(name);
       return (await found).length > 0;
-    } catch {
-      // The DNS server is not up yet, or does not know the name yet.
-      return false;
+    } catch (error) {
+      // A negative answer also shows that the server is up, and may be what the user's Corefile asks for.
+      return /^E(SERVFAIL|NOTFOUND|NODATA|REFUSED)$/.test((error as NodeJS.ErrnoException).code ?? '');
     }
   }
 

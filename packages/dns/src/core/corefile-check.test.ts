@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { defaultCorefile } from '@kubelab/api/cluster-dns';
+import { checkCorefile, corefileWarnings } from '@kubelab/api/corefile-check';
 import { serverBlocks } from './server-blocks.ts';
 
 const COREFILE = `.:53 {
@@ -16,8 +18,9 @@ const COREFILE = `.:53 {
 }
 `;
 
-const edited = (from: string, to: string) =>
-  serverBlocks(COREFILE.replace(from, to), 'Corefile', (path) => path === '/etc/resolv.conf');
+const checked = (from: string, to: string) =>
+  checkCorefile(COREFILE.replace(from, to), 'Corefile', (path) => path === '/etc/resolv.conf');
+const edited = (from: string, to: string) => serverBlocks(checked(from, to).blocks);
 
 test("an invalid Corefile is rejected with CoreDNS's message", () => {
   for (const [from, to, message] of [
@@ -44,22 +47,32 @@ test("an invalid Corefile is rejected with CoreDNS's message", () => {
 });
 
 test('settings that only CoreDNS implements are reported, and the others are not', () => {
-  const notices = (from: string, to: string) => edited(from, to).flatMap((block) => block.notices);
+  const notices = (from: string, to: string) => checked(from, to).notices;
   assert.deepEqual(notices('errors', 'log . "{remote} # {name}" # a comment }'), []);
   assert.deepEqual(notices('/etc/resolv.conf', '10.0.0.1 dns://10.0.0.2:54 [fd00::1]:53 fd00::2'), []);
-  assert.deepEqual(notices('errors', 'rewrite name a b'), ['the plugin rewrite is not supported']);
-  assert.deepEqual(notices('insecure', 'verified'), [
-    'the option "pods verified" of kubernetes is not supported',
+  assert.deepEqual(notices('errors', 'autopath @kubernetes'), ['the plugin autopath is not supported']);
+  assert.deepEqual(notices('pods insecure', 'noendpoints'), [
+    'the option "noendpoints" of kubernetes is not supported',
   ]);
 });
 
+test("kubeadm's Corefile causes no warning, unlike a missing plugin or an error", () => {
+  const warnings = (plugin: string) =>
+    corefileWarnings(defaultCorefile('cluster.local').replace('ready', plugin));
+  assert.deepEqual(warnings('forward corp.test {$SERVER}'), []);
+  assert.match(warnings('dnssec').join(), /ignores a part of this Corefile: the plugin dnssec/);
+  assert.match(warnings('rewrite type ANY HINFO').join(), /"rewrite type" is not supported/);
+  assert.match(warnings('redy').join(), /cannot load this Corefile: Corefile:6 .* Unknown directive 'redy'/);
+});
+
 test('quotes are removed, and environment variables are replaced', () => {
-  assert.deepEqual(edited('/etc/resolv.conf', '"/etc/resolv.conf"')[0]?.resolvFiles, ['/etc/resolv.conf']);
-  const text = '.:{%PORT%} {\n forward . {$UP}\n}';
-  const [block] = serverBlocks(text, 'Corefile', () => false, { UP: '192.0.2.1', PORT: '54' });
+  const text = '.:{%PORT%} {\n forward "." {$UP}\n}';
+  const [block] = serverBlocks(
+    checkCorefile(text, 'Corefile', () => false, { UP: '192.0.2.1', PORT: '54' }).blocks,
+  );
   assert.deepEqual(block?.zones, [{ domain: '.', port: 54 }]);
-  assert.deepEqual(block.names.forwards, [{ domain: '.', servers: ['192.0.2.1'] }]);
-  assert.throws(() => serverBlocks(text, 'Corefile', () => false), /not an IP address or file: ""/);
+  assert.deepEqual(block.plugins.get('forward')?.[0]?.words, ['forward', '.', '192.0.2.1']);
+  assert.throws(() => checkCorefile(text, 'Corefile', () => false, {}), /not an IP address or file: ""/);
 });
 
 test('a CIDR stands for its reverse zones', () => {
@@ -69,21 +82,15 @@ test('a CIDR stands for its reverse zones', () => {
   assert.deepEqual(zones('10.2.0.0/15'), ['2.10.in-addr.arpa:53', '3.10.in-addr.arpa:53']);
   assert.deepEqual(zones('fc00::/7'), ['c.f.ip6.arpa:53', 'd.f.ip6.arpa:53']);
   assert.deepEqual(zones('0.0.0.0/0'), ['in-addr.arpa:53']);
-  assert.deepEqual(edited('in-addr.arpa', '10.0.0.0/8')[0]?.clusterDomains, [
-    'cluster.local',
-    '10.in-addr.arpa',
-  ]);
 });
 
 test('snippets are imported, and an import of files gives a notice instead of zones', () => {
-  const blocks = edited('.:53 {', 'import custom/*.server\n(logged) {\n log\n}\n.:53 {\n import logged');
+  const found = checked('.:53 {', 'import custom/*.server\n(logged) {\n log\n}\n.:53 {\n import logged');
+  const blocks = serverBlocks(found.blocks);
   assert.deepEqual(
     blocks.flatMap(({ zones }) => zones),
     [{ domain: '.', port: 53 }],
   );
-  assert.deepEqual(
-    blocks.flatMap(({ notices }) => notices),
-    ['importing files is not supported: import custom/*.server'],
-  );
+  assert.deepEqual(found.notices, ['importing files is not supported: import custom/*.server']);
   assert.ok(blocks.at(-1)?.plugins.has('log'));
 });

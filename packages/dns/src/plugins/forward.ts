@@ -1,0 +1,123 @@
+import { domainsOfZone } from '@kubelab/api/corefile';
+import { isServerAddress } from '@kubelab/api/corefile-check';
+import type { Line } from '@kubelab/api/corefile-syntax';
+import { counter, histogram } from '@kubelab/component-base';
+import {
+  AUTHENTIC_DATA,
+  CHECKING_DISABLED,
+  decode,
+  DNSSEC_OK,
+  encode,
+  type Packet,
+  RECURSION_DESIRED,
+} from 'dns-packet';
+import { codeName, ednsOf, failure, type Query, REFUSED, type Reply, SERVFAIL } from '../core/query.ts';
+import { domainOf, integerOf, optionOf, optionsOf } from '../core/server-blocks.ts';
+import { serverWithPort, Upstream } from '../upstream.ts';
+import type { Plugin, Setup } from './plugin.ts';
+import { TIME_BUCKETS } from './prometheus.ts';
+
+const DURATION = histogram(
+  'coredns_proxy_request_duration_seconds',
+  'The time that an upstream server took to answer.',
+  ['proxy_name', 'to', 'rcode'],
+  TIME_BUCKETS,
+);
+const REJECTS = counter(
+  'coredns_forward_max_concurrent_rejects_total',
+  'Queries that exceeded max_concurrent.',
+);
+
+/** The largest datagram that fits every link without fragmentation. */
+const EDNS_BYTES = 1232;
+/** The header's flags AA, TC, RA and AD. */
+const REPLY_FLAGS = 0x06a0;
+
+/** Asks other servers: `forward FROM TO…`, where each TO is an address or a resolv.conf file. */
+export const forward: Plugin = {
+  name: 'forward',
+  async setUp(lines, setup) {
+    setup.metrics.add(REJECTS, {}, 0);
+    const rules = await Promise.all(lines.map((line) => ruleOf(line, setup)));
+    return (query, next) => rules.find(({ covers }) => covers(query.name))?.ask(query) ?? next(query);
+  },
+};
+
+async function ruleOf(line: Line, setup: Setup) {
+  const { clock, random, metrics } = setup;
+  const [, from = '.', ...to] = line.words;
+  const servers = await Promise.all(
+    to.map(async (word) => (isServerAddress(word) ? word.replace(/^dns:\/\//, '') : setup.serversIn(word))),
+  );
+  const upstream = new Upstream(servers.flat());
+  const domains = domainsOfZone(from);
+  const excepted = optionsOf(line, 'except').flat().flatMap(domainsOfZone);
+  const most =
+    integerOf(optionOf(line, 'max_concurrent')?.[0] ?? '0', 'max_concurrent', 0, 2 ** 31) || Infinity;
+  const forced = optionOf(line, 'force_tcp') ? 'tcp' : optionOf(line, 'prefer_udp') ? 'udp' : undefined;
+  /** Clients that ask the same question share one query, which also keeps a forwarding loop from multiplying. */
+  const inFlight = new Map<string, Promise<Reply>>();
+
+  async function exchange(packet: Packet, transport: Query['transport']): Promise<Reply> {
+    const startMs = clock.monotonic();
+    const found = await upstream.ask(encode({ ...packet, id: random.int(2 ** 16) }), transport);
+    if (found === undefined) return failure(SERVFAIL, 'no upstream server answered');
+    let response: ReturnType<typeof decode>;
+    try {
+      response = decode(Buffer.from(found.message));
+    } catch {
+      // The client is told with SERVFAIL, and the `errors` plugin logs the cause.
+      return failure(SERVFAIL, `invalid response from ${found.server}`);
+    }
+    const { flags = 0, answers = [], authorities = [], additionals = [] } = response;
+    const labels = { proxy_name: 'forward', to: serverWithPort(found.server), rcode: codeName(flags & 0xf) };
+    metrics.observe(DURATION, labels, (clock.monotonic() - startMs) / 1000);
+    if (response.flag_tc && transport === 'udp') {
+      const whole = await exchange(packet, 'tcp');
+      if (whole.error === undefined) return whole;
+    }
+    const records = (section: typeof answers) => section.filter((record) => record.type !== 'OPT');
+    return {
+      code: flags & 0xf,
+      flags: flags & REPLY_FLAGS,
+      answers: records(answers),
+      authorities: records(authorities),
+      additionals: records(additionals),
+    };
+  }
+
+  function ask(query: Query): Reply | Promise<Reply> {
+    const packet = upstreamQuery(query);
+    const key = JSON.stringify(packet);
+    const running = inFlight.get(key);
+    if (running !== undefined) return running;
+    if (inFlight.size >= most) {
+      metrics.add(REJECTS, {});
+      return failure(REFUSED, `concurrent queries exceeded maximum ${most}`);
+    }
+    const asking = exchange(packet, forced ?? query.transport).finally(() => inFlight.delete(key));
+    inFlight.set(key, asking);
+    return asking;
+  }
+
+  return { ask, covers: (name: string) => domainOf(name, domains) && !domainOf(name, excepted) };
+}
+
+/** Leaves out the client's EDNS options, such as its cookie, because the reply may be shared and cached. */
+function upstreamQuery({ packet, name, type }: Query): Packet {
+  const [question] = packet.questions ?? [];
+  const isSecure = ednsOf(packet)?.flag_do === true;
+  const edns = {
+    udpPayloadSize: EDNS_BYTES,
+    extendedRcode: 0,
+    ednsVersion: 0,
+    options: [],
+    flag_do: isSecure,
+  };
+  return {
+    type: 'query',
+    flags: (packet.flags ?? 0) & (RECURSION_DESIRED | AUTHENTIC_DATA | CHECKING_DISABLED),
+    questions: [{ ...question, name, type: type as 'A' }],
+    additionals: [{ ...edns, type: 'OPT', name: '.', flags: isSecure ? DNSSEC_OK : 0 }],
+  };
+}
