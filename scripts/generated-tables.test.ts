@@ -4,9 +4,11 @@ import { helpText } from '@kubelab/component-base';
 import { documentPaths, read } from './excerpts.ts';
 import { helpToMarkdown } from './flag-reference.ts';
 import { withTables } from './generated-tables.ts';
+import { metricsIn } from './metric-reference.ts';
+import { sourceFile } from './tidy/source-files.ts';
 
 test('the generated tables in the documents are up to date', () => {
-  for (const name of ['unimplemented', 'commands', 'components', 'feature-gates']) {
+  for (const name of ['unimplemented', 'commands', 'components', 'feature-gates', 'metrics']) {
     assert.ok(documentPaths().includes(`docs/reference/${name}.md`));
     assert.match(read(`docs/reference/${name}.md`), /<!-- table: /);
   }
@@ -38,4 +40,12 @@ test("helpToMarkdown converts a command's help to a section with a table of flag
     '| `--all` | boolean | include \\* |',
     '| `--wait` | duration | a\\|b (default 2s) |',
   ]);
+});
+
+test('metricsIn reads the metrics of a file, and throws if it cannot', () => {
+  const of = (code: string) => metricsIn(sourceFile('a.ts', `import { gauge } from 'b';\n${code}`));
+  assert.deepEqual(of("const L = ['x'] as const;\nconst A = gauge('a', 'Help.', [...L, 'y']);"), [
+    { type: 'gauge', name: 'a', help: 'Help.', labels: ['x', 'y'] },
+  ]);
+  assert.throws(() => of("gauge(PREFIX + 'a', 'Help.');"), /a\.ts: describe each metric with literals/);
 });

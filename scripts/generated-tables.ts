@@ -5,6 +5,7 @@ import { parse } from 'yaml';
 import { conditionText, GAPS } from '../packages/apiserver/src/unimplemented/gaps.ts';
 import { read } from './excerpts.ts';
 import { flagReference } from './flag-reference.ts';
+import { metricReference } from './metric-reference.ts';
 
 /** The first row is the header. */
 type Rows = readonly (readonly string[])[];
@@ -70,6 +71,7 @@ const TABLES: Readonly<Record<string, () => Rows | string>> = {
   'fields-missing-without-warning': () => listedAs('missing-without-warning'),
   'fields-stored-for-others': () => listedAs('stored-for-others'),
   'fields-unused-upstream': () => listedAs('unused-upstream'),
+  metrics: metricReference,
   'unimplemented-feature-gates': () => [
     ['Feature gate', 'What is missing'],
     ...Object.entries(FEATURE_GAPS).map(([name, gap]) => [codes([name]), gap]),

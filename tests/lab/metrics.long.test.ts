@@ -1,74 +1,30 @@
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { chmod, mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
-import { eventually, freePort } from '@kubelab/component-base/testing';
+import { eventually } from '@kubelab/component-base/testing';
 import { execute, TestLab } from '../support/lab.ts';
-
-/** Debian's Prometheus scrapes every process of a lab, using a service account token. */
-const PROMETHEUS = '/usr/bin/prometheus';
-const PORT = await freePort();
-const ROLE = `
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: prometheus}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata: {name: prometheus}
-rules:
-- {apiGroups: [""], resources: [nodes, nodes/metrics], verbs: [get, list, watch]}
-- {nonResourceURLs: [/metrics], verbs: [get]}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata: {name: prometheus}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: prometheus}
-subjects: [{kind: ServiceAccount, name: prometheus, namespace: default}]
-`;
+import { NO_PROMETHEUS, TestPrometheus } from '../support/prometheus.ts';
 
 function unavailable(): string | false {
   if (process.getuid?.() !== 0) return 'nodes in namespaces need root';
-  return existsSync(PROMETHEUS) ? false : 'prometheus is not installed';
-}
-
-interface Target {
-  readonly labels: { readonly job: string; readonly instance: string };
-  readonly health: string;
-  readonly lastError: string;
+  return NO_PROMETHEUS;
 }
 
 suite('Prometheus', { skip: unavailable(), timeout: 600_000 }, () => {
   const lab = new TestLab('metrics');
-  let prometheus: ChildProcess | undefined;
+  const prometheus = new TestPrometheus(lab);
   after(async () => {
-    prometheus?.kill();
+    prometheus.stop();
     await lab.remove();
   });
 
   test('Prometheus scrapes every process of a lab with the configuration from "kubelab prometheus"', async () => {
     const few = ['--etcd', '1', '--apiservers', '1', '--nodes', '1'];
     await lab.ok(['up', '--driver', 'netns', '--yes', ...few], { timeoutMs: 240_000 });
-    await lab.kubectlOk(['apply', '-f', '-'], { input: ROLE });
-    const folder = join(lab.home, 'prometheus');
-    await mkdir(folder);
-    const [token, config] = [join(folder, 'token'), join(folder, 'prometheus.yml')];
-    await writeFile(token, await lab.kubectlOk(['create', 'token', 'prometheus']));
-    const text = await lab.ok(['prometheus', '--token-file', token]);
-    await writeFile(config, `global: {scrape_interval: 2s, scrape_timeout: 2s}\n${text}`);
-    await chmod(folder, 0o700);
-    const words = [`--config.file=${config}`, `--storage.tsdb.path=${folder}/data`];
-    prometheus = spawn(PROMETHEUS, [...words, `--web.listen-address=127.0.0.1:${PORT}`], { stdio: 'ignore' });
-    const targets = async () => {
-      const response = await fetch(`http://127.0.0.1:${PORT}/api/v1/targets`);
-      return ((await response.json()) as { data: { activeTargets: Target[] } }).data.activeTargets;
-    };
+    await prometheus.start();
     const jobs = await eventually(
       'all targets are up',
       async () => {
-        const found = await targets();
+        const found = await prometheus.targets();
         const down = found.filter(({ health }) => health !== 'up');
         if (down.length > 0)
           throw new Error(JSON.stringify(down.map(({ labels, lastError }) => [labels, lastError])));
@@ -82,7 +38,7 @@ suite('Prometheus', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.deepEqual([...new Set(jobs)].toSorted(), expected.split(' '));
 
     const stranger = (await lab.kubectlOk(['create', 'token', 'default'])).trim();
-    for (const { labels } of (await targets()).filter(({ labels }) => labels.job !== 'etcd')) {
+    for (const { labels } of (await prometheus.targets()).filter(({ labels }) => labels.job !== 'etcd')) {
       const codes = await Promise.all(
         [undefined, 'wrong', stranger].map(async (bearer) => {
           const header = bearer === undefined ? [] : ['--header', `Authorization: Bearer ${bearer}`];

@@ -1,4 +1,4 @@
-import type { Clock, Logger, Random } from '@kubelab/component-base';
+import type { Clock, Logger, Metrics, Random } from '@kubelab/component-base';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 
 /** The context that is passed to every part of a server. `F` is the type of the parsed flags that the part reads. */
@@ -8,6 +8,7 @@ export interface Context<F> {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
+  readonly metrics: Metrics;
   /** Aborted when the server stops. */
   readonly signal: AbortSignal;
 }

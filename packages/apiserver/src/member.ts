@@ -4,6 +4,7 @@ import {
   type ComponentOptions,
   isTuned,
   keepHeapSmall,
+  type Metrics,
 } from '@kubelab/component-base';
 import { withoutOtherReleasesGates } from '@kubelab/component-base/feature-gates';
 import { splitList } from '@kubelab/component-base/ip';
@@ -41,12 +42,15 @@ export interface Guests {
 }
 
 export async function startApiServer(context: ComponentContext<typeof FLAGS>, guests?: Guests) {
-  const { flags, clock, log, random, signal, onStop } = context;
+  const { flags, clock, log, random, metrics, signal, onStop } = context;
   await ensureServingFiles(flags, clock.now());
   const tls = readTls(flags);
   // 1. The store, and everything that does not need an open port.
-  const connect = (endpoints: readonly string[]) => {
-    const etcd = createEtcdStore({ endpoints, ...etcdTls(flags), clock, log }, flags['etcd-prefix']);
+  const connect = (endpoints: readonly string[], registry?: Metrics) => {
+    const etcd = createEtcdStore(
+      { endpoints, ...etcdTls(flags), clock, log, metrics: registry },
+      flags['etcd-prefix'],
+    );
     onStop(() => etcd.close());
     return etcd;
   };
@@ -56,8 +60,8 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
     await waitForStore(first, { endpoints, timeoutMs }, context);
     first.close();
   }
-  const store = connect([...endpoints, ...flags['etcd-fallback-servers']]);
-  const server = await ApiServer.create(flags, { store, clock, random, log, signal });
+  const store = connect([...endpoints, ...flags['etcd-fallback-servers']], metrics);
+  const server = await ApiServer.create(flags, { store, clock, random, log, metrics, signal });
   onStop(() => server.stop());
 
   // 2. Start the listeners. They answer health checks immediately, and other requests once the cache is loaded.

@@ -1,114 +1,181 @@
-import { internalErrorsMetric, metricsText } from '@kubelab/component-base';
-import { Histogram } from './core/histogram.ts';
+import {
+  counter,
+  gauge,
+  histogram,
+  type Labels,
+  type Metrics,
+  SERIES_MAX,
+  type Series,
+} from '@kubelab/component-base';
+import type { ServedResource } from '@kubelab/api/server';
+import { LATENCY_BUCKETS, SLI_BUCKETS } from './core/latency-buckets.ts';
+import { removedReleaseOf } from './core/removed-versions.ts';
 import type { RequestInfo } from './core/request-info.ts';
+import type { ApiRequest } from './request/messages.ts';
 
-/** The upper bounds of the latency histogram's buckets, in seconds. */
-const BUCKETS_SECONDS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
+const WHAT = ['verb', 'group', 'version', 'resource', 'subresource', 'scope', 'component'] as const;
 
-const SERIES_MAX = 5000;
+const TOTAL = counter('apiserver_request_total', 'Requests by verb, resource, scope and code.', [
+  'verb',
+  'dry_run',
+  'group',
+  'version',
+  'resource',
+  'subresource',
+  'scope',
+  'component',
+  'code',
+]);
+const DURATION = histogram(
+  'apiserver_request_duration_seconds',
+  'Request latency, excluding watches.',
+  [...WHAT, 'dry_run'],
+  LATENCY_BUCKETS,
+);
+const SLI_DURATION = histogram(
+  'apiserver_request_sli_duration_seconds',
+  'Request latency without the time in admission webhooks and in the queues of API Priority and Fairness.',
+  WHAT,
+  SLI_BUCKETS,
+);
+const TERMINATIONS = counter(
+  'apiserver_request_terminations_total',
+  'Requests that the server rejected because of overload, or that timed out.',
+  [...WHAT, 'code'],
+);
+const DEPRECATED = gauge('apiserver_requested_deprecated_apis', 'Deprecated APIs that have been requested.', [
+  'group',
+  'version',
+  'resource',
+  'subresource',
+  'removed_release',
+]);
+const CERTIFICATE_EXPIRY = histogram(
+  'apiserver_client_certificate_expiration_seconds',
+  'The remaining lifetime of the client certificate of each request.',
+  [],
+  [
+    0, 1800, 3600, 7200, 21_600, 43_200, 86_400, 172_800, 345_600, 604_800, 2_592_000, 7_776_000, 15_552_000,
+    31_104_000,
+  ],
+);
+
+export interface RequestMetricsDeps {
+  readonly metrics: Metrics;
+  /** Returns the resource of a request, if the server has both it and the subresource. */
+  find(info: RequestInfo): Pick<ServedResource, 'deprecation'> | undefined;
+  /** Returns how long a request, which is identified by its query, has waited for admission webhooks. */
+  webhookMs(query: URLSearchParams): number;
+}
+
+export interface RequestTimes {
+  readonly receivedMs: number;
+  readonly tookMs: number;
+  /** The time in a priority level's queue. */
+  readonly queuedMs: number;
+  /** True if API Priority and Fairness rejected the request. */
+  readonly isDropped: boolean;
+}
+
+/** The series of one kind of request. They are kept, because looking them up costs more than updating them. */
+interface RequestSeries {
+  readonly labels: Labels<(typeof WHAT)[number] | 'dry_run'>;
+  readonly totals: Map<number, Series>;
+  durations?: readonly [all: Series, sli: Series];
+}
 
 /**
- * Counts and times requests, and writes the metrics in Prometheus' text format. Labels only come from served resources, never from raw
- * paths. Otherwise, requests for nonexistent names would create an unbounded number of series.
+ * Counts and times requests. Labels only come from served resources, never from raw paths. Otherwise, requests
+ * for nonexistent names would create an unbounded number of series.
  */
 export class RequestMetrics {
-  readonly #isServed: (info: RequestInfo) => boolean;
-  readonly #totals = new Map<string, number>();
-  readonly #durations = new Map<string, Histogram>();
-  readonly #gauges = new Map<
-    string,
-    { readonly help: string; readonly read: () => number | Readonly<Record<string, number>> }
-  >();
+  readonly #deps: RequestMetricsDeps;
+  readonly #known = new Map<string, RequestSeries>();
+  readonly #expiry: Series;
 
-  readonly #others: { text(): string }[] = [{ text: () => metricsText([internalErrorsMetric()]) }];
-
-  constructor(isServed: (info: RequestInfo) => boolean) {
-    this.#isServed = isServed;
+  constructor(deps: RequestMetricsDeps) {
+    this.#deps = deps;
+    this.#expiry = deps.metrics.series(CERTIFICATE_EXPIRY, {});
+    deps.metrics.declare(DEPRECATED);
   }
 
-  observe(info: RequestInfo | undefined, code: number, durationMs: number): void {
-    let labels = labelsOf(info);
-    let withCode = `${labels},code="${code}"`;
-    // Only check whether the resource is served if this label set has not been seen before.
-    if (info?.isResource === true && !this.#totals.has(withCode) && !this.#isServed(info)) {
-      labels = labelsOf({ ...info, isResource: false });
-      withCode = `${labels},code="${code}"`;
-    }
-    if (this.#totals.size < SERIES_MAX || this.#totals.has(withCode)) {
-      this.#totals.set(withCode, (this.#totals.get(withCode) ?? 0) + 1);
-    }
-    if (info?.verb === 'watch') return;
-    let series = this.#durations.get(labels);
-    if (series === undefined) {
-      if (this.#durations.size >= SERIES_MAX) return;
-      series = new Histogram(BUCKETS_SECONDS);
-      this.#durations.set(labels, series);
-    }
-    series.observe(durationMs / 1000);
+  observe(request: Request, info: RequestInfo | undefined, code: number, times: RequestTimes): void {
+    const { metrics } = this.#deps;
+    const { certificate } = request.peer;
+    if (typeof certificate !== 'string')
+      this.#expiry.observe((certificate.notAfterMs - times.receivedMs) / 1000);
+    const series = this.#seriesOf(request, info);
+    const { labels, totals } = series;
+    let total = totals.get(code);
+    if (total === undefined) totals.set(code, (total = metrics.series(TOTAL, { ...labels, code })));
+    total.value++;
+    if (times.isDropped || code === 504) metrics.add(TERMINATIONS, { ...labels, code });
+    if (times.isDropped || info?.verb === 'watch') return;
+    series.durations ??= [metrics.series(DURATION, labels), metrics.series(SLI_DURATION, labels)];
+    series.durations[0].observe(times.tookMs / 1000);
+    series.durations[1].observe((times.tookMs - times.queuedMs - this.#deps.webhookMs(request.query)) / 1000);
   }
 
-  /** `read` is called at each scrape. If it returns a record, each entry becomes one sample, with the key as the sample's labels. */
-  gauge(name: string, help: string, read: () => number | Readonly<Record<string, number>>): void {
-    this.#gauges.set(name, { help, read });
-  }
-
-  /** Adds another metrics source, whose output must be in the Prometheus text format. */
-  append(source: { text(): string }): void {
-    this.#others.push(source);
-  }
-
-  text(): string {
-    const lines = [
-      '# HELP apiserver_request_total Requests by verb, resource, scope and code.',
-      '# TYPE apiserver_request_total counter',
-    ];
-    for (const [labels, count] of this.#totals) lines.push(`apiserver_request_total{${labels}} ${count}`);
-    const duration = 'apiserver_request_duration_seconds';
-    lines.push(
-      `# HELP ${duration} Request latency in seconds, excluding watches.`,
-      `# TYPE ${duration} histogram`,
-    );
-    for (const [labels, series] of this.#durations) lines.push(series.text(duration, labels));
-    for (const [name, { help, read }] of this.#gauges) {
-      lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} gauge`);
-      const value = read();
-      if (typeof value === 'number') lines.push(`${name} ${value}`);
-      else for (const [labels, sample] of Object.entries(value)) lines.push(`${name}{${labels}} ${sample}`);
+  #seriesOf(request: Request, info: RequestInfo | undefined): RequestSeries {
+    const verb = verbOf(info?.verb, request);
+    const dryRun = request.query.get('dryRun') === 'All' ? 'All' : '';
+    const {
+      group = '',
+      version = '',
+      resource = '',
+      subresource = '',
+    } = info?.isResource === true ? info : {};
+    const scope = scopeOf(info);
+    const key = `${verb}/${dryRun}/${scope}/${group}/${version}/${resource}/${subresource}`;
+    const known = this.#known.get(key);
+    if (known !== undefined) return known;
+    if (info?.isResource === true) {
+      const found = this.#deps.find(info);
+      if (found === undefined) return this.#seriesOf(request, { ...info, isResource: false });
+      if (found.deprecation !== undefined) {
+        const release = removedReleaseOf(found.deprecation) ?? '';
+        this.#deps.metrics.set(
+          DEPRECATED,
+          { group, version, resource, subresource, removed_release: release },
+          1,
+        );
+      }
     }
-    return `${lines.join('\n')}\n${this.#others.map((other) => other.text()).join('')}`;
+    const labels = {
+      verb,
+      dry_run: dryRun,
+      group,
+      version,
+      resource,
+      subresource,
+      scope,
+      component: 'apiserver',
+    };
+    const series = { labels, totals: new Map<number, Series>() };
+    if (this.#known.size < SERIES_MAX) this.#known.set(key, series);
+    return series;
   }
 }
 
-function labelsOf(info: RequestInfo | undefined): string {
-  if (info === undefined || !info.isResource)
-    return `verb="${verbOf(info?.verb)}",group="",version="",resource="",subresource="",scope="",component="apiserver"`;
-  const scope =
-    info.name !== '' || info.verb === 'create' ? 'resource' : info.namespace !== '' ? 'namespace' : 'cluster';
-  const { group, version, resource, subresource } = info;
-  const words = [group, version, resource, subresource].map(labelText);
-  const what = `group="${words[0]}",version="${words[1]}",resource="${words[2]}",subresource="${words[3]}"`;
-  return `verb="${verbOf(info.verb)}",${what},scope="${scope}",component="apiserver"`;
+type Request = Pick<ApiRequest, 'peer' | 'query' | 'headers'>;
+
+function scopeOf(info: RequestInfo | undefined): string {
+  if (info?.isResource !== true) return '';
+  if (info.name !== '' || info.verb === 'create') return 'resource';
+  return info.namespace === '' ? 'cluster' : 'namespace';
 }
 
-const VERBS = new Set([
-  'get',
-  'list',
-  'watch',
-  'create',
-  'update',
-  'patch',
-  'delete',
-  'deletecollection',
-  'post',
-  'put',
+const VERBS = new Map([
+  ...['get', 'list', 'watch', 'patch', 'delete', 'post', 'put'].map(
+    (verb) => [verb, verb.toUpperCase()] as const,
+  ),
+  ['create', 'POST'],
+  ['update', 'PUT'],
+  ['deletecollection', 'DELETE'],
 ]);
-const UPSTREAM_VERB: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT' };
 
-function verbOf(verb: string | undefined): string {
-  if (verb === undefined || !VERBS.has(verb)) return 'other';
-  return UPSTREAM_VERB[verb] ?? verb.toUpperCase();
-}
-
-function labelText(text: string): string {
-  return /^[\w.-]{0,64}$/.test(text) ? text : 'invalid';
+function verbOf(verb: string | undefined, { headers }: Request): string {
+  if (verb === 'patch' && headers['content-type']?.startsWith('application/apply-patch+') === true)
+    return 'APPLY';
+  return VERBS.get(verb ?? '') ?? 'other';
 }

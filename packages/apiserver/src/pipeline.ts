@@ -24,7 +24,7 @@ import { acceptedClauses, acceptedTypes, negotiate, type Negotiated } from './co
 import { removedReleaseOf, removedVersionHint } from './core/removed-versions.ts';
 import { isLongRunning, type RequestInfo, requestInfo } from './core/request-info.ts';
 import type { User } from './core/user.ts';
-import type { FlowController } from './flow-control/flow-controller.ts';
+import type { FlowController, Seat } from './flow-control/flow-controller.ts';
 import type { Refusal, Upgraded } from './kubelet/client.ts';
 import type { RequestMetrics } from './metrics.ts';
 import type { nonResourceHandler } from './non-resource/handler.ts';
@@ -78,7 +78,8 @@ interface Trace {
   readonly startMs: number;
   readonly timeLimit: TimeLimit;
   record?: AuditRecord | undefined;
-  headers?: Readonly<Record<string, string>>;
+  /** Undefined if API Priority and Fairness has not admitted the request. */
+  seat?: Seat;
 }
 
 /**
@@ -109,7 +110,15 @@ export class Pipeline {
         this.#recordOf(request, info, UNKNOWN_USER, trace)?.stage('ResponseStarted', response);
     }
     finishRecord(trace.record, request, response);
-    metrics.observe(info, response.code, clock.monotonic() - trace.startMs);
+    const { receivedMs, startMs, seat } = trace;
+    const isDropped = response.code === 429 && seat === undefined;
+    const times = {
+      receivedMs,
+      tookMs: clock.monotonic() - startMs,
+      queuedMs: seat?.queuedMs ?? 0,
+      isDropped,
+    };
+    metrics.observe(request, info, response.code, times);
     return this.#withHeaders(request, response, trace);
   }
 
@@ -160,7 +169,7 @@ export class Pipeline {
     // #region request
     const { user, access } = await this.#identify(request, info, trace, warnings); // or 401 Unauthorized
     const seat = await this.#deps.limiter.enter(info, user, trace.timeLimit); // or 429 Too Many Requests
-    trace.headers = seat.headers;
+    trace.seat = seat;
     try {
       await this.#authorize(access, trace.record); // or 403 Forbidden
       const serve = () => this.#serve(request, { info, user }, warnings, trace);
@@ -292,7 +301,7 @@ export class Pipeline {
     const headers = {
       'audit-id': trace.auditId,
       'cache-control': 'no-cache, private',
-      ...trace.headers,
+      ...trace.seat?.headers,
       ...response.headers,
     };
     return { ...prettyIfWanted(request, response), headers };

@@ -1,4 +1,4 @@
-import { type Clock, type Logger, must, type Random } from '@kubelab/component-base';
+import { type Clock, type Logger, Metrics, must, type Random } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { admitConnection } from './admission/connection.ts';
 import { AdmissionMetrics } from './admission/metrics.ts';
@@ -56,6 +56,8 @@ export interface ApiServerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
+  /** The member's registry. If it is omitted, the server creates one. */
+  readonly metrics?: Metrics;
   /** Aborted when the server stops. */
   readonly signal: AbortSignal;
 }
@@ -65,8 +67,8 @@ const CONVERSION_SECONDS_MAX = 30;
 /** Creates all parts of a server except its listeners. Each part depends only on earlier ones, and takes what it needs from `base`. */
 export function createParts(config: Configuration, deps: ApiServerDeps) {
   const { flags } = config;
-  const { clock, random } = deps;
-  const context = { ...deps, flags, features: new FeatureGates(flags['feature-gates']) };
+  const { clock, random, metrics = new Metrics() } = deps;
+  const context = { ...deps, metrics, flags, features: new FeatureGates(flags['feature-gates']) };
   const state = new ServerState();
 
   // 1. Storage: the store, and one cache of all its objects.
@@ -89,7 +91,7 @@ export function createParts(config: Configuration, deps: ApiServerDeps) {
   const webhooks = new WebhookClient({ dial, clock });
 
   // 4. Stages for writes: admission, field-level authorization, and the allocation of IPs and ports.
-  const admissionMetrics = new AdmissionMetrics();
+  const admissionMetrics = new AdmissionMetrics(metrics, clock);
   const createNamespace = (name: string) => ensureAll(objects, [wantedNamespace(name)]);
   const admission = new Admission([
     ...admissionPlugins(config.admission, {
@@ -117,7 +119,7 @@ export function createParts(config: Configuration, deps: ApiServerDeps) {
     gated,
     gaps,
     admission,
-    certificates: new CertificateMetrics(),
+    certificates: new CertificateMetrics(metrics),
     guards,
     allocators: [allocator],
     flags,
@@ -139,9 +141,7 @@ export function createParts(config: Configuration, deps: ApiServerDeps) {
 
   // 6. Observability: health, discovery, metrics, the audit log and traces.
   const address = advertiseAddress(flags);
-  const metrics = createMetrics({ ...base, limiter, admissionMetrics, authenticator });
-  metrics.append(registry.certificates);
-  const routes = nonResourceRoutes({ ...base, address, state, metrics, limiter, tokens, aggregator });
+  const routes = nonResourceRoutes({ ...base, address, state, limiter, tokens, aggregator });
   const audit = config.audit && createAudit(config.audit, base);
   const ring = flags.tracing ? new TraceRing(clock.now().toString(36)) : undefined;
   if (ring !== undefined) routes.push(traceRoute(ring, authorizer, clock));
@@ -157,7 +157,7 @@ export function createParts(config: Configuration, deps: ApiServerDeps) {
     dispatch: (call) => dispatch(call, registry, handlers),
     admitConnection: (call) => admitConnection(call, admission),
     nonResource: nonResourceHandler(routes),
-    metrics,
+    metrics: createMetrics(base, admissionMetrics),
     audit,
     ring,
   });
@@ -202,8 +202,9 @@ export type Parts = ReturnType<typeof createParts>;
 /** Creates the parts from flags, including the optional parts that the flags enable. */
 export async function loadParts(flags: ApiServerFlags, deps: ApiServerDeps): Promise<Parts> {
   const features = new FeatureGates(flags['feature-gates']);
-  const store = await wrapStore(deps.store, { ...deps, flags, features });
-  const parts = createParts(readConfiguration(flags), { ...deps, store });
+  const { metrics = new Metrics() } = deps;
+  const store = await wrapStore(deps.store, { ...deps, metrics, flags, features });
+  const parts = createParts(readConfiguration(flags), { ...deps, metrics, store });
   await parts.joinParts();
   return parts;
 }

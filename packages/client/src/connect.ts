@@ -12,9 +12,12 @@ interface Context extends RuntimeDeps {
  * Creates the API client for a component that runs on every node. The client picks an API server at random to spread the load, and is
  * closed when the component stops.
  */
-export async function connectFromNode({ flags, onStop, clock, log, random }: Context, userAgent: string) {
+export async function connectFromNode(
+  { flags, onStop, clock, log, random, metrics }: Context,
+  userAgent: string,
+) {
   const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent });
-  const client = createClient({ ...config, spreads: true }, { clock, log, random });
+  const client = createClient({ ...config, spreads: true }, { clock, log, random, metrics });
   onStop(() => client.close({ isFinal: true }));
   return { client, createInformers: () => createInformerFactory(client, { clock, log, random }) };
 }

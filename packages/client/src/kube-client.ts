@@ -162,7 +162,7 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
       closed.aborted ? Promise.reject(new Error(CLOSED)) : transportTo(server);
     const send = (trace?: string) =>
       callServers(
-        { servers, clock, log: deps.log, transportTo: unlessClosed },
+        { servers, clock, log: deps.log, metrics: deps.metrics, transportTo: unlessClosed },
         { verb, path, query, contentType, body, trace },
         options.timeoutMs ?? CALL_TIMEOUT_MS,
         options.timeoutMs === undefined,

@@ -21,7 +21,7 @@ export {
   startMember,
   type Surroundings,
 } from './member.ts';
-export { familiesOf, type MetricFamily, type MetricSample } from './metric-families.ts';
+export { familiesOf, type MetricFamily, type MetricSample, storedFamilies } from './metric-families.ts';
 export {
   counter,
   DEFAULT_BUCKETS,
@@ -33,9 +33,11 @@ export {
   Metrics,
   METRICS_CONTENT_TYPE,
   type Series,
+  SERIES_MAX,
 } from './metrics.ts';
 export { oncePer } from './once-per.ts';
 export { collectBuildInfo } from './process-metrics.ts';
+export { QueueMetrics } from './queue-metrics.ts';
 export * from './random.ts';
 export { readAtMost } from './read-at-most.ts';
 export { realClock, TIMER_MS_MAX } from './real-clock.ts';

@@ -174,6 +174,10 @@ export class Metrics {
     return page;
   }
 
+  findPage(name: string): Metrics | undefined {
+    return this.#pages?.get(name);
+  }
+
   /** Returns the stored series with their labels. It does not run the functions of `onScrape`. */
   *stored(): Generator<{ metric: Metric; samples: [Record<string, string>, Series][] }> {
     for (const { metric, series } of this.#families.values()) {

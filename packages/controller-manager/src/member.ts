@@ -10,7 +10,6 @@ import {
   createEventRecorder,
   createInformerFactory,
   type Dialer,
-  leadership,
   loadKubeconfig,
   rateLimitOf,
   reviewClients,
@@ -18,12 +17,7 @@ import {
   serveSecurely,
   whileLeading,
 } from '@kubelab/client';
-import {
-  type ComponentContext,
-  type ComponentOptions,
-  metricsText,
-  UsageError,
-} from '@kubelab/component-base';
+import { type ComponentContext, type ComponentOptions, UsageError } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { selectControllers } from './controllers.ts';
 import { type ControllerManagerFlags, flagSpecs } from './flags.ts';
@@ -44,8 +38,8 @@ export const controllerManager: ComponentOptions<typeof flagSpecs> = {
 };
 
 async function start(context: Context): Promise<void> {
-  const { flags, log, clock, random, onStop, fatal } = context;
-  const runtime = { clock, random, log, dial: context.dial };
+  const { flags, log, clock, random, metrics, onStop, fatal } = context;
+  const runtime = { clock, random, log, metrics, dial: context.dial };
   const processStartMs = clock.now();
   // 1. Read the files that flags refer to, and select the controllers.
   const options = readOptions(flags);
@@ -72,8 +66,7 @@ async function start(context: Context): Promise<void> {
   onStop(() => closed.abort());
 
   // 3. Serve health and metrics, whether or not this instance is the leader.
-  const controllers: Controller[] = [];
-  const features = new FeatureGates(flags['feature-gates']);
+  metrics.onScrape(new FeatureGates(flags['feature-gates']).collect);
   const stopServing = await serveSecurely({
     name: NAME,
     flags,
@@ -81,12 +74,7 @@ async function start(context: Context): Promise<void> {
     ...(await reviewClients(context)),
     clock,
     log,
-    metrics: () =>
-      metricsText([
-        leadership(NAME, controllers.length > 0),
-        features.metrics,
-        ...controllers.flatMap((controller) => controller.metrics()),
-      ]),
+    metrics,
   });
   onStop(stopServing);
 
@@ -101,6 +89,7 @@ async function start(context: Context): Promise<void> {
   whileLeading(context, { client, name: NAME, onStoppedLeading }, (signal) => {
     const informers = createInformerFactory(client, runtime, { optionalGroups: true });
     const started: string[] = [];
+    const controllers: Controller[] = [];
     for (const { name, component = name, make } of selected) {
       const own = accounts?.of(name) ?? client;
       const events = createEventRecorder(own, { component, signal: closed.signal, ...runtime });

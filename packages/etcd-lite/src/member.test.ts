@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { silentLogger, startMember } from '@kubelab/component-base';
-import { freePort } from '@kubelab/component-base/testing';
+import { freePort, metricValue } from '@kubelab/component-base/testing';
 import { etcdLite } from './member.ts';
 
 const freeUrl = async () => `http://127.0.0.1:${await freePort()}`;
@@ -46,6 +46,14 @@ test('two etcd-lite servers in one process have separate data, and release their
   });
   await a.put('of a');
   assert.deepEqual([await a.get(), await b.get()], ['of a', undefined]);
+  const scrape = async (url: string) =>
+    (await fetch(`${url}/metrics`, { headers: { connection: 'close' } })).text();
+  const [ofA, ofB] = [await scrape(a.client), await scrape(b.client)];
+  const puts = (text: string, code: string) =>
+    metricValue(text, 'grpc_server_handled_total', { grpc_method: 'Put', grpc_code: code });
+  assert.deepEqual([await puts(ofA, 'OK'), await puts(ofA, 'Unavailable'), await puts(ofB, 'OK')], [1, 0, 0]);
+  const names = ofA.match(/^# TYPE \S+/gm) ?? [];
+  assert.equal(new Set(names).size, names.length, 'no metric is listed twice');
 
   await runningA.stop();
   await assert.rejects(a.get());

@@ -32,7 +32,7 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
   flags: etcdFlags,
   readArguments: readEtcdArguments,
   logger: loggerOf,
-  async start({ flags, log, clock, random, signal, onStop, stop, fatal, hasOwnProcess }) {
+  async start({ flags, log, clock, random, metrics, signal, onStop, stop, fatal, hasOwnProcess }) {
     // 1. Determine this member and its cluster from the flags.
     const cluster = parseInitialCluster(flags['initial-cluster'], flags.name, flags['initial-cluster-token']);
     const dataDir = flags['data-dir'] ?? `${flags.name}.etcd`;
@@ -43,7 +43,7 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
     // 2. The peer listener, which members use to find each other at their first start.
     const peerListener = new PeerListener();
     const peerServer = new GrpcServer({
-      onUpgrade: new PeerStreams(peerListener).onUpgrade,
+      onUpgrade: new PeerStreams(peerListener, metrics).onUpgrade,
       onRejected: (address, err) =>
         log.warn('rejected connection on peer endpoint', { 'remote-addr': address, err }),
     });
@@ -81,13 +81,14 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
       random,
       disk: realDisk,
       log,
+      metrics,
       fatal,
     });
     onStop(() => member.stop());
     onStop(startAutoCompaction(member, flags));
     // 4. Start serving the other members, then clients (over gRPC and HTTP).
     const { hashKv } = snapshotService(member);
-    const rpcs = new RpcTable({ clock, isTimed: flags.metrics === 'extensive' });
+    const rpcs = new RpcTable({ clock, timings: flags.metrics === 'extensive' ? metrics : undefined });
     const lease = bindServices(rpcs, member, {
       progressIntervalMs: flags['experimental-watch-progress-notify-interval'],
     });

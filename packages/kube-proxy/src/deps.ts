@@ -1,6 +1,6 @@
 import { type DeepReadonly, EndpointSlice } from '@kubelab/api';
 import { connectFromNode, type InformerFactory } from '@kubelab/client';
-import type { Clock, ComponentContext, Logger } from '@kubelab/component-base';
+import type { Clock, ComponentContext, Logger, Metrics } from '@kubelab/component-base';
 import { proxiedServiceOf } from '@kubelab/api/service-ports';
 import type { flags } from './flags.ts';
 
@@ -11,6 +11,7 @@ export interface NodeDeps {
   readonly nodeName: string;
   readonly clock: Clock;
   readonly log: Logger;
+  readonly metrics?: Metrics | undefined;
 }
 
 /** Connects to the API server as kube-proxy, and adds the client and the shared informers to the component's context. */

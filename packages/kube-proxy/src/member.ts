@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { configReader, createEventRecorder, serveSecurely } from '@kubelab/client';
-import { type ComponentOptions, metricsText } from '@kubelab/component-base';
+import type { ComponentOptions } from '@kubelab/component-base';
 import { ifMissing } from '@kubelab/component-base/errors';
 import { type IpFamily, ipFamilyOf, ofFamily, splitList } from '@kubelab/component-base/ip';
 import { Announcer } from './announcer.ts';
@@ -39,7 +39,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     },
   }),
   async start(context) {
-    const { flags, log, clock, signal, onStop } = context;
+    const { flags, log, clock, metrics, signal, onStop } = context;
     // 1. Choose a mode for each IP family.
     const chosen = [];
     for (const family of splitList(flags['service-cluster-ip-range']).map(ipFamilyOf)) {
@@ -92,7 +92,6 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     });
 
     // 5. Serve health and metrics.
-    const metrics = () => proxyMetrics(proxies);
     const checks = { rules: isHealthy };
     onStop(await serveSecurely({ name: 'kube-proxy', flags, client, clock, log, checks, metrics }));
     const mode = proxies[0]?.modeName ?? '';
@@ -148,18 +147,4 @@ export async function settingsOf(
     serviceCidr: ofFamily(flags['service-cluster-ip-range'], family) ?? '',
     bridgeBypass: ((await readFile(path, 'utf8').catch(ifMissing)) ?? '0').trim() !== '1',
   };
-}
-
-function proxyMetrics(proxies: readonly Proxy[]): string {
-  return metricsText([
-    {
-      name: 'kubeproxy_rules_in_place',
-      help: "1 if the kernel's rules are in sync with the Services, otherwise 0.",
-      type: 'gauge',
-      samples: proxies.map(({ family, modeName, isHealthy }) => ({
-        labels: { mode: modeName, ip_family: family },
-        value: isHealthy ? 1 : 0,
-      })),
-    },
-  ]);
 }

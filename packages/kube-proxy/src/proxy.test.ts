@@ -4,8 +4,8 @@ import { EndpointSlice, errors, Service } from '@kubelab/api';
 import type { TraceNote } from '@kubelab/api/trace';
 import { createInformerFactory } from '@kubelab/client';
 import { FakeKubeClient } from '@kubelab/client/testing';
-import { seededRandom, silentLogger } from '@kubelab/component-base';
-import { FakeClock } from '@kubelab/component-base/testing';
+import { Metrics, seededRandom, silentLogger } from '@kubelab/component-base';
+import { FakeClock, metricValue } from '@kubelab/component-base/testing';
 import { nftablesMode } from './modes.ts';
 import { Proxy } from './proxy.ts';
 import { RuleReports } from './rule-reports.ts';
@@ -22,7 +22,9 @@ async function setUp() {
     reports.posted.push(notes as TraceNote[]);
     return reports.isRefused ? Promise.reject(errors.noSuchPath()) : Promise.resolve({} as R);
   };
+  const metrics = new Metrics();
   const proxy = new Proxy({
+    metrics,
     informers,
     reports: new RuleReports({ raw }, clock, 'node-1'),
     mode: nftablesMode(
@@ -44,7 +46,7 @@ async function setUp() {
   await clock.advance(10);
   await informers.waitForSync();
   await proxy.start();
-  return { clock, client, scripts, failures, reports, stop };
+  return { clock, client, scripts, failures, reports, metrics, stop };
 }
 
 const service = {
@@ -59,6 +61,30 @@ const slice = (addresses: readonly string[]) => ({
 });
 
 suite('proxy', () => {
+  test('the network programming latency lasts from the trigger time until a sync succeeds', async () => {
+    const { clock, client, failures, metrics, stop } = await setUp();
+    const value = (name: string) => metricValue(metrics, `kubeproxy_${name}`);
+    await clock.advance(5000);
+    const time = new Date(clock.now() - 2000).toISOString();
+    const annotations = { 'endpoints.kubernetes.io/last-change-trigger-time': time };
+    const changed = slice(['10.244.0.2']);
+    failures.push(new Error('nft failed'));
+    await client.create(Service, service);
+    await client.create(EndpointSlice, { ...changed, metadata: { ...changed.metadata, annotations } });
+    await clock.advance(50);
+    assert.deepEqual(
+      [await value('rules_in_place'), await value('network_programming_duration_seconds_count')],
+      [0, 0],
+    );
+    await clock.advance(1000);
+    assert.deepEqual(
+      [await value('rules_in_place'), await value('network_programming_duration_seconds_sum')],
+      [1, 3.01],
+    );
+    assert.equal(await value('sync_proxy_rules_duration_seconds_count'), 3);
+    stop.abort();
+  });
+
   test('simultaneous changes are batched into one transaction, and no-op changes are skipped', async () => {
     const { clock, client, scripts, stop } = await setUp();
     assert.equal(scripts.length, 1);

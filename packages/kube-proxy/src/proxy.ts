@@ -6,6 +6,7 @@ import { changedUdp, type UdpEndpoints } from './core/stale-flows.ts';
 import type { NodeDeps } from './deps.ts';
 import type { RuleReports } from './rule-reports.ts';
 import { ServicePortList } from './service-port-list.ts';
+import { SyncMetrics } from './sync-metrics.ts';
 import { TableKeeper } from './table-keeper.ts';
 
 /** A way to implement Services on a node. */
@@ -59,13 +60,16 @@ export class Proxy {
     this.modeName = mode.name;
     // The Node is only needed for its zone, which endpoint hints refer to.
     const node = deps.informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });
+    const metrics = new SyncMetrics(deps, mode.name, family);
+    metrics.reportHealth(() => this.isHealthy);
     this.#keeper = new TableKeeper({
       table: family === 'IPv6' ? `${mode.name} (IPv6)` : mode.name,
       clock,
       log,
       syncPeriodMs: mode.syncPeriodMs,
-      apply: (before, after) => mode.apply(before, after),
+      apply: (before, after) => metrics.measure(() => mode.apply(before, after)),
       compile: () => {
+        metrics.begin();
         this.#report = deps.reports?.begin(mode.name);
         const zone = node.get(nodeName)?.metadata.labels?.[ZONE];
         // `servicePorts` ensures PROXY-1, PROXY-2 and PROXY-4.

@@ -1,5 +1,5 @@
 /** kube-proxy's two plain HTTP ports: the health port, which load balancers check, and the metrics port, which tools on the node read. */
-import { errorMessage, type Logger, METRICS_CONTENT_TYPE } from '@kubelab/component-base';
+import { errorMessage, type Logger, type Metrics, METRICS_CONTENT_TYPE } from '@kubelab/component-base';
 import { http } from '@kubelab/component-base/http';
 import type { ProxyFlags } from './flags.ts';
 
@@ -8,10 +8,11 @@ interface Status {
   isHealthy(): boolean;
   lastUpdatedMs(): number;
   nowMs(): number;
-  metrics(): string;
+  readonly metrics: Metrics;
 }
 
-type Routes = Readonly<Record<string, () => readonly [code: number, type: string, body: string]>>;
+type Answer = readonly [code: number, type: string, body: string];
+type Routes = Readonly<Record<string, () => Answer | Promise<Answer>>>;
 
 /** Serves the health and metrics ports, and returns a function that closes them. */
 export function serveStatus(flags: ProxyFlags, status: Status, log: Logger): () => void {
@@ -30,7 +31,7 @@ export function serveStatus(flags: ProxyFlags, status: Status, log: Logger): () 
       flags['metrics-bind-address'],
       {
         '/proxyMode': () => [200, 'text/plain', status.mode],
-        '/metrics': () => [200, METRICS_CONTENT_TYPE, status.metrics()],
+        '/metrics': async () => [200, METRICS_CONTENT_TYPE, await status.metrics.text()],
       },
       log,
     ),
@@ -44,8 +45,12 @@ function serve(address: string, routes: Routes, log: Logger) {
   if (port === undefined) throw new Error(`invalid bind address "${address}": expected IP:PORT`);
   const server = http.createServer(({ url = '' }, response) => {
     const route = url.startsWith('/') ? routes[url.replace(/\?.*/, '')] : undefined;
-    const [code, type, body] = route?.() ?? [404, 'text/plain', '404 page not found\n'];
-    response.writeHead(code, { 'content-type': type, 'x-content-type-options': 'nosniff' }).end(body);
+    const send = ([code, type, body]: Answer) =>
+      response.writeHead(code, { 'content-type': type, 'x-content-type-options': 'nosniff' }).end(body);
+    Promise.resolve(route?.() ?? ([404, 'text/plain', '404 page not found\n'] as const)).then(
+      send,
+      (error: unknown) => send([500, 'text/plain', `${errorMessage(error)}\n`]),
+    );
   });
   server.once('error', (error) => log.warn('cannot listen', { address, err: errorMessage(error) }));
   // As in Go, 0.0.0.0 stands for all addresses of both IP families.

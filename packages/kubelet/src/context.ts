@@ -1,6 +1,6 @@
 import type { Node } from '@kubelab/api';
 import type { EventRecorder, Informer, InformerFactory, KubeClient } from '@kubelab/client';
-import type { Clock, Logger, Random } from '@kubelab/component-base';
+import type { Clock, Logger, Metrics, Random } from '@kubelab/component-base';
 import type { ImageSource } from './core/image-source.ts';
 import type { PodWorkers } from './core/pod-workers.ts';
 import type { Runtime } from './core/runtime.ts';
@@ -20,6 +20,8 @@ export interface KubeletOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly random: Random;
+  /** The member's registry. If omitted, the kubelet creates one. */
+  readonly metrics?: Metrics;
   /** If omitted, the kubelet creates its own informers. */
   readonly informers?: InformerFactory;
   readonly events?: EventRecorder;
@@ -30,6 +32,7 @@ export interface KubeletOptions {
 /** The state and dependencies that all parts of one kubelet share. */
 export interface KubeletContext extends KubeletOptions {
   readonly nodeName: string;
+  readonly metrics: Metrics;
   readonly informers: InformerFactory;
   readonly nodes: Informer<Node>;
   /** The pod workers of this node. They are created first, so that every other part of the kubelet can use them. */

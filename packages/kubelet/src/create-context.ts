@@ -1,14 +1,16 @@
 import { Node } from '@kubelab/api';
 import { createEventRecorder, createInformerFactory, type EventRecorder } from '@kubelab/client';
+import { Metrics } from '@kubelab/component-base';
 import type { KubeletContext, KubeletOptions } from './context.ts';
 import { PodWorkers } from './core/pod-workers.ts';
 import { isStaticPod } from './core/static-pod.ts';
 import { containerFieldPath, type PodEvent } from './core/types.ts';
 import { linkingLogs } from './logs/log-links.ts';
 import { keepingLogs } from './logs/removed-logs.ts';
+import { measuringCalls } from './runtime/measured-runtime.ts';
 
 export function createContext(options: KubeletOptions): KubeletContext {
-  const { client, clock, flags, log, random } = options;
+  const { client, clock, flags, log, random, metrics = new Metrics() } = options;
   const { nodeName } = options.facts;
   const informers = options.informers ?? createInformerFactory(client, { clock, log, random });
   // Watch other Nodes only if they are needed for pod routes, because the upstream API server lets a kubelet read only its own Node.
@@ -16,7 +18,12 @@ export function createContext(options: KubeletOptions): KubeletContext {
     ? informers.of(Node)
     : informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });
   const workers = new PodWorkers();
-  const runtime = linkingLogs(keepingLogs({ ...options, workers }), flags['pod-logs-dir'], log);
+  const measured = measuringCalls(options.runtime, metrics, clock);
+  const runtime = linkingLogs(
+    keepingLogs({ ...options, runtime: measured, workers }),
+    flags['pod-logs-dir'],
+    log,
+  );
   const recorder =
     options.events ??
     createEventRecorder(client, { component: 'kubelet', host: nodeName, clock, random, log });
@@ -41,6 +48,7 @@ export function createContext(options: KubeletOptions): KubeletContext {
   return {
     ...options,
     nodeName,
+    metrics,
     informers,
     nodes,
     workers,

@@ -1,4 +1,4 @@
-import type { Tally } from '@kubelab/component-base';
+import type { Metrics } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext, KubeletOptions } from './context.ts';
 import type { PodWorkers } from './core/pod-workers.ts';
@@ -31,11 +31,7 @@ import type { VolumeManager } from './volumes/volume-manager.ts';
 export interface Kubelet {
   readonly pods: PodWorkers;
   readonly volumes: VolumeManager;
-  /** Probe results, for `/metrics/probes`. */
-  readonly probes: Tally;
-  /** The counters for `/metrics`. */
-  readonly terminations: Tally;
-  readonly userNamespaceCounters: readonly Tally[];
+  readonly metrics: Metrics;
   /** Rejects if an optional part has invalid flags or state. Await it to get that error before `run`. */
   readonly partsLoaded: Promise<unknown>;
   /** Runs until the signal is aborted. The pods keep running. `onJoined` is called when the node is registered and knows its pods. */
@@ -148,9 +144,7 @@ export function createKubelet(options: KubeletOptions): Kubelet {
   return {
     pods: workers,
     volumes,
-    probes: prober.outcomes,
-    terminations: statuses.terminations,
-    userNamespaceCounters: [userNamespaces.started, userNamespaces.failed],
+    metrics: context.metrics,
     partsLoaded,
     run,
     shutDown: (periods) => shutDown({ ...context, reporter, statuses }, periods),

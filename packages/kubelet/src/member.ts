@@ -71,7 +71,7 @@ async function start(
   onShutdown?: (listener: () => void) => void,
   onJoined?: () => void,
 ) {
-  const { flags, clock, log, random, signal, onStop, beforeStop, fatal } = context;
+  const { flags, clock, log, random, metrics, signal, onStop, beforeStop, fatal } = context;
 
   // 1. Machine information and the container runtime. The runtime may become available later.
   const machine = await readMachine(flags);
@@ -99,7 +99,7 @@ async function start(
 
   // 3. The parts that run pods, and the port for logs, exec and metrics.
   const imageSources = await findImageSources(flags);
-  const options = { flags, facts, client, runtime, imageSources, podCidr, clock, log, random };
+  const options = { flags, facts, client, runtime, imageSources, podCidr, clock, log, random, metrics };
   const agent = createKubelet(options);
   await agent.partsLoaded;
   await servePort({ ...context, ...options }, agent);

@@ -15,7 +15,6 @@ import {
   type ComponentOptions,
   isTuned,
   keepHeapSmall,
-  metricsText,
 } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import {
@@ -30,7 +29,7 @@ import { buildProfile } from './profile.ts';
 import { Scheduler } from './scheduler.ts';
 import { Extender } from './shell/extender.ts';
 import { recorderByProfile } from './shell/profile-events.ts';
-import type { SchedulerMetrics } from './shell/prometheus-metrics.ts';
+import { prometheusMetrics, type SchedulerMetrics } from './shell/prometheus-metrics.ts';
 
 type Context = ComponentContext<typeof flagSpecs> & Dialer;
 
@@ -57,7 +56,7 @@ async function start(context: Context): Promise<void> {
   const features = new FeatureGates(flags['feature-gates']);
 
   // 2. The Kubernetes API client.
-  const runtime = { clock, random, log, dial: context.dial };
+  const runtime = { clock, random, log, metrics: context.metrics, dial: context.dial };
   const userAgent = 'kube-scheduler/kubelab';
   const kubeconfig = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent });
   const client = createClient({ ...kubeconfig, rateLimit: rateLimitOf(flags) }, runtime);
@@ -110,11 +109,10 @@ async function serveMetrics(
   features: FeatureGates,
   isSynced: () => boolean,
 ): Promise<SchedulerMetrics | undefined> {
-  const { flags, clock, log, onStop } = context;
+  const { flags, clock, log, metrics, onStop } = context;
   const reviews = await reviewClients(context);
   if (flags['secure-port'] === 0) return undefined;
-  const { prometheusMetrics } = await import('./shell/prometheus-metrics.ts');
-  const { metrics, registry } = prometheusMetrics();
+  metrics.onScrape(features.collect);
   const stopServing = await serveSecurely({
     name: 'kube-scheduler',
     flags,
@@ -125,10 +123,10 @@ async function serveMetrics(
     readyChecks: { 'sched-handler-sync': isSynced, shutdown: () => !context.signal.aborted },
     // An alias of `sched-handler-sync`, kept for compatibility.
     unlistedChecks: { 'informer-sync': isSynced },
-    metrics: async () => metricsText([features.metrics]) + (await registry.metrics()),
+    metrics,
   });
   onStop(stopServing);
-  return metrics;
+  return prometheusMetrics(metrics, clock);
 }
 
 function msOf(seconds: number | undefined): number | undefined {

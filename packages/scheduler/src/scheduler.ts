@@ -118,6 +118,8 @@ export class Scheduler {
    */
   readonly #causes = new WeakMap<AnyPod, readonly Cause[]>();
   #attemptMs = 0;
+  /** The start of the current attempt on the monotonic clock, for metrics. */
+  #startMs = 0;
   /** The pods that the current scheduling attempt has taken from the queue. They are requeued if it throws. */
   #inCycle: readonly QueuedPod[] = [];
 
@@ -139,6 +141,7 @@ export class Scheduler {
       backoffMaxMs: options.backoffMaxMs ?? BACKOFF_MAX_MS,
       // The scheduler cannot know what would change an extender's response, so any event requeues the pods that an extender rejected.
       wakesOn: (plugin) => wakes.get(plugin),
+      onActive: (queued) => options.metrics?.activated?.(queued),
     });
     const wake = () => {
       this.#changeCount++;
@@ -176,6 +179,7 @@ export class Scheduler {
       wake,
       onWaiting: (pod) => this.#causes.set(pod, currentCauses()),
     });
+    this.#metrics?.watchPods?.(this.#pods);
   }
 
   /**
@@ -222,6 +226,7 @@ export class Scheduler {
         continue;
       }
       this.#attemptMs = this.#deps.clock.now();
+      this.#startMs = this.#deps.clock.monotonic();
       this.#inCycle = [queued];
       try {
         await this.#originOf(queued.info.pod).run(() => this.#scheduleOne(queued, signal));
@@ -241,9 +246,12 @@ export class Scheduler {
     if (isTerminating(info.pod)) return;
     const group = this.#groups === undefined ? undefined : groupKeyOf(info.pod);
     if (group !== undefined && this.#scheduleGang(queued, profile, group, signal)) return;
-    const startMs = this.#deps.clock.monotonic();
-    const tell = (result: AttemptResult) =>
-      this.#metrics?.attempted(result, profile.schedulerName, this.#deps.clock.monotonic() - startMs);
+    const tell = (result: AttemptResult) => {
+      const tookMs = this.#deps.clock.monotonic() - this.#startMs;
+      this.#metrics?.decided?.(tookMs);
+      // An attempt that has found a node ends with its binding.
+      if (result !== 'scheduled') this.#metrics?.attempted(result, profile.schedulerName, tookMs);
+    };
     const cluster = this.#cluster();
     const extenders = this.#extenders.filter((extender) => extender.isInterestedIn(info.pod));
     // An extender may reject the nominated node, so it needs the other nodes too.
@@ -410,6 +418,13 @@ export class Scheduler {
     const { name: nodeName, node } = place;
     const { events, log, clock } = this.#deps;
     const { pod, key } = queued.info;
+    const startMs = this.#startMs;
+    const tell = (result: AttemptResult) =>
+      this.#metrics?.attempted(
+        result,
+        pod.spec.schedulerName || DEFAULT_SCHEDULER_NAME,
+        clock.monotonic() - startMs,
+      );
     // Set `status.nominatedNodeName`, so that other components, such as an autoscaler, know where the pod is about to be bound.
     // Do not await the nomination yet, because the `preBind` plugins must reserve the pod's devices without waiting for it.
     const nomination = this.#preBinds.some((plugin) => plugin.hasWork?.(pod))
@@ -426,10 +441,13 @@ export class Scheduler {
         this.#preparing.delete(key);
       }
       await binder.bind(pod, nodeName);
+      tell('scheduled');
+      this.#metrics?.bound?.(queued);
       events.event(pod, 'Normal', 'Scheduled', `Successfully assigned ${key} to ${nodeName}`);
       log.info('bound', { key, node: nodeName, attempts: queued.attemptCount });
     } catch (error) {
       if (signal.aborted) return;
+      tell('error');
       if (isInternalError(error)) reportInternalError(log, 'binding', error, { key });
       else log.warn('binding failed', { key, node: nodeName, err: errorMessage(error) });
       for (const plugin of this.#preBinds)

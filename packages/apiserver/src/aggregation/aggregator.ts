@@ -13,7 +13,15 @@ import {
   transitionTime,
 } from '@kubelab/api';
 import type { RemoteDocument, ServedResource } from '@kubelab/api/server';
-import { errorMessage, logFailure, rfc3339, type Timer } from '@kubelab/component-base';
+import {
+  counter,
+  errorMessage,
+  gauge,
+  logFailure,
+  type Metrics,
+  rfc3339,
+  type Timer,
+} from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
@@ -31,12 +39,23 @@ import { RemoteDocuments } from './remote-documents.ts';
 
 const CHECK_EVERY_MS = 5_000;
 const CHECK_AGAIN_MS = 100;
+const UNAVAILABLE = gauge(
+  'aggregator_unavailable_apiservice',
+  '1 if the APIService is not Available, otherwise 0.',
+  ['name'],
+);
+const OUTAGES = counter(
+  'aggregator_unavailable_apiservice_total',
+  'Times that this server marked an APIService as not Available.',
+  ['name', 'reason'],
+);
 
 export interface AggregatorDeps {
   readonly objects: Objects;
   readonly served: Served;
   readonly lookup: Lookup;
   readonly backends: Backends;
+  readonly metrics: Metrics;
 }
 
 /** A group version that an aggregated server provides. */
@@ -73,6 +92,10 @@ export class Aggregator {
     this.#resource = found ?? servedBuiltIn(APIService);
     this.#cache = deps.objects.of(this.#resource);
     this.#documents = new RemoteDocuments(deps.objects.clock);
+    deps.metrics.onScrape((scrape) => {
+      for (const { name, object } of this.#cache.list())
+        scrape.set(UNAVAILABLE, { name }, Number(conditionOf(object as APIService)?.status !== 'True'));
+    });
   }
 
   /** Creates the APIServices for the locally served group versions. After `start`, the aggregator keeps them up to date. */
@@ -228,7 +251,9 @@ export class Aggregator {
       old.message === condition.message
     )
       return;
-    const { objects } = this.#deps;
+    const { objects, metrics } = this.#deps;
+    if (old?.status === 'True' && condition.status !== 'True')
+      metrics.add(OUTAGES, { name, reason: condition.reason });
     await objects
       .update(this.#resource, name, (current) => {
         if (current === undefined) return { type: 'none' };
@@ -275,7 +300,9 @@ export class Aggregator {
 
   #forget(name: string): void {
     this.#documents.forget(name);
-    if (this.#remote.delete(name)) this.#changes += 1;
+    if (!this.#remote.delete(name)) return;
+    this.#changes += 1;
+    this.#deps.metrics.remove(OUTAGES, { name });
   }
 }
 

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import type { ObjectMeta } from '@kubelab/api';
 import { decodeAs, isObject, objectOfProtobuf, parseExactJson } from '@kubelab/api/server';
-import { attempt, type Clock, rfc3339Micro } from '@kubelab/component-base';
+import { attempt, type Clock, counter, type Metrics, rfc3339Micro } from '@kubelab/component-base';
 import type { Impersonated } from '../authn/impersonation.ts';
 import { hasEnvelope } from '../cache/upstream-values.ts';
 import { wholeBody } from '../core/large-body.ts';
@@ -31,7 +31,10 @@ interface AuditDeps {
   readonly policy: AuditPolicy;
   readonly sinks: readonly AuditSink[];
   readonly clock: Clock;
+  readonly metrics: Metrics;
 }
+
+const EVENTS = counter('apiserver_audit_event_total', 'Audit events that were sent to the backends.');
 
 const TEXT_MAX = 100_000;
 const USER_AGENT_MAX = 1024;
@@ -127,6 +130,7 @@ export class AuditRecord {
       stageTimestamp: rfc3339Micro(stage === 'RequestReceived' ? receivedMs : this.#deps.clock.now()),
       ...(this.annotations.size === 0 ? {} : { annotations }),
     });
+    this.#deps.metrics.add(EVENTS, {});
     for (const sink of this.#deps.sinks) sink.write(line);
   }
 

@@ -15,12 +15,12 @@ export interface AuditOptions {
 
 /** Creates an audit log that writes to a file, a webhook, or both. */
 export function createAudit({ policy, file, webhook }: AuditOptions, context: Context<unknown>): Audit {
-  const { clock } = context;
+  const { clock, metrics } = context;
   const sinks = [
     ...(webhook ? [new AuditWebhook(webhook, context)] : []),
     ...(file ? [new LogFile(file, clock)] : []),
   ];
-  return new Audit({ policy, sinks, clock });
+  return new Audit({ policy, sinks, clock, metrics });
 }
 
 /** Returns undefined if there is no policy or no destination. */

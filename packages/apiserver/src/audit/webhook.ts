@@ -1,5 +1,6 @@
 import { parseExactJson } from '@kubelab/api/server';
-import type { Clock, Logger, Timer } from '@kubelab/component-base';
+import { counter, type Timer } from '@kubelab/component-base';
+import type { Context } from '../context.ts';
 import { JsonClient, type Remote } from '../outbound/json-client.ts';
 import type { AuditSink } from './audit.ts';
 
@@ -10,6 +11,11 @@ export interface AuditWebhookOptions {
   readonly maxWaitMs: number;
 }
 
+type WebhookDeps = Pick<Context<unknown>, 'clock' | 'log' | 'metrics'>;
+
+const ERRORS = counter('apiserver_audit_error_total', 'Audit events that the webhook backend has dropped.', [
+  'plugin',
+]);
 const EVENTS_WAITING_MAX = 10_000;
 const TIMEOUT_MS = 30_000;
 const TRIES_MAX = 4;
@@ -21,14 +27,14 @@ const FIRST_PAUSE_MS = 1000;
  */
 export class AuditWebhook implements AuditSink {
   readonly #options: AuditWebhookOptions;
-  readonly #deps: { readonly clock: Clock; readonly log: Logger };
+  readonly #deps: WebhookDeps;
   readonly #client: JsonClient;
   readonly #waiting: string[] = [];
   #timer: Timer | undefined;
   #isSending = false;
   #droppedCount = 0;
 
-  constructor(options: AuditWebhookOptions, deps: { readonly clock: Clock; readonly log: Logger }) {
+  constructor(options: AuditWebhookOptions, deps: WebhookDeps) {
     this.#options = options;
     this.#deps = deps;
     this.#client = new JsonClient(options.remote);
@@ -37,6 +43,7 @@ export class AuditWebhook implements AuditSink {
   write(line: string): void {
     if (this.#waiting.length >= EVENTS_WAITING_MAX) {
       this.#droppedCount += 1;
+      this.#deps.metrics.add(ERRORS, { plugin: 'buffered' });
       return;
     }
     this.#waiting.push(line);
@@ -76,6 +83,7 @@ export class AuditWebhook implements AuditSink {
               count: batch.length + this.#droppedCount,
             });
             this.#droppedCount = 0;
+            this.#deps.metrics.add(ERRORS, { plugin: 'webhook' }, batch.length);
             break;
           }
         }

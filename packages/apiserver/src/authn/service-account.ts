@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { Node, Pod, Secret, ServiceAccount, type KubeObject, type ResourceType } from '@kubelab/api';
 import { isObject } from '@kubelab/api/server';
-import type { Clock, Random } from '@kubelab/component-base';
+import { type Clock, counter, type Metrics, type Random } from '@kubelab/component-base';
 import type { FoundToken, TokenAuthenticator } from '../contracts/authenticator.ts';
 import { serviceAccountGroups, serviceAccountUserName, type User } from '../core/user.ts';
 import type { Lookup } from '../objects/lookup.ts';
@@ -34,6 +34,7 @@ export interface ServiceAccountTokensOptions {
   readonly lookup: Lookup;
   readonly clock: Clock;
   readonly random: Random;
+  readonly metrics?: Metrics;
 }
 
 /** The contents of a token whose signature is valid. The objects that it is bound to may no longer exist. */
@@ -45,6 +46,7 @@ interface Verified {
   readonly expiresMs: number;
 }
 
+const STALE = counter('serviceaccount_stale_tokens_total', 'Uses of tokens that the kubelet has replaced.');
 const VERIFIED_TOKENS_MAX = 2048;
 /** How long a deleted pod's token stays valid, so that the pod can finish its work. */
 const DELETION_LEEWAY_MS = 60_000;
@@ -112,6 +114,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
       return undefined;
     if (!(await this.#isAlive(claims))) return undefined;
     const lateSeconds = Math.floor(this.#options.clock.now() / 1000) - (claims.warnafter || Infinity);
+    this.#options.metrics?.add(STALE, {}, Number(lateSeconds > 0));
     const annotations =
       lateSeconds > 0
         ? { [STALE_TOKEN]: `subject: ${verified.subject}, seconds after warning threshold: ${lateSeconds}` }

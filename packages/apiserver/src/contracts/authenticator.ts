@@ -1,5 +1,5 @@
 import { errors } from '@kubelab/api';
-import { attempt, type Clock, type MetricFamily } from '@kubelab/component-base';
+import { attempt, type Clock } from '@kubelab/component-base';
 import { anonymous, authenticated, type User } from '../core/user.ts';
 import { bearerToken } from '../request/bearer.ts';
 import type { ApiRequest, ClientCertificate } from '../request/messages.ts';
@@ -52,8 +52,6 @@ export class Authenticator {
   readonly audiences: readonly string[];
   /** The token authenticators, in the order in which they are tried. */
   readonly tokens: TokenAuthenticator[] = [];
-  /** Functions that return the current metrics of the token authenticators. */
-  readonly metrics: (() => MetricFamily[])[] = [];
   frontProxy: FrontProxy | undefined;
   anonymous: AnonymousRule = { enabled: false };
   readonly #clock: Clock;

@@ -7,7 +7,7 @@
  */
 import { CustomResourceDefinition, ignoring, type KubeObject, semanticEqual } from '@kubelab/api';
 import { everyResource, type ServedResource } from '@kubelab/api/server';
-import { contain, logFailure, rfc3339 } from '@kubelab/component-base';
+import { contain, logFailure, type Metrics, QueueMetrics, rfc3339 } from '@kubelab/component-base';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
 import { served as servedBuiltIn } from '../objects/lookup.ts';
@@ -24,6 +24,7 @@ export interface CustomResourcesDeps {
   readonly objects: Objects;
   readonly served: Served;
   readonly callWebhook: CallWebhook;
+  readonly metrics: Metrics;
 }
 
 interface Seen {
@@ -42,6 +43,7 @@ export class CustomResources {
   readonly #seen = new Map<string, Seen>();
   /** Definitions whose status has to be checked. */
   readonly #pending = new Set<string>();
+  readonly #queueMetrics: QueueMetrics;
   /** CRDs with a name conflict. They are checked again when another CRD in their group changes. */
   readonly #conflicted = new Set<string>();
   readonly #terminating = new Set<string>();
@@ -53,6 +55,7 @@ export class CustomResources {
 
   constructor(deps: CustomResourcesDeps) {
     this.#deps = deps;
+    this.#queueMetrics = new QueueMetrics('crd_conditions', deps.metrics, deps.objects.clock);
     const { group, version, resource } = CustomResourceDefinition;
     // Fall back to the built-in resource, because `--runtime-config` may have disabled CRDs for clients.
     this.#definition = deps.served.find(group, version, resource) ?? servedBuiltIn(CustomResourceDefinition);
@@ -99,10 +102,10 @@ export class CustomResources {
         }
       }
       for (const name of this.#conflicted)
-        if (groups.has(this.#seen.get(name)?.group ?? '')) this.#pending.add(name);
+        if (groups.has(this.#seen.get(name)?.group ?? '')) this.#enqueue(name);
     }
     // Recheck terminating CRDs, because their last objects may be gone now.
-    for (const name of this.#terminating) this.#pending.add(name);
+    for (const name of this.#terminating) this.#enqueue(name);
     if (this.#pending.size > 0) this.#work();
   }
 
@@ -111,7 +114,7 @@ export class CustomResources {
     const crd = entry.object as CustomResourceDefinition;
     const { name } = entry;
     this.#seen.set(name, { entry, group: crd.spec.group, acceptedNames: crd.status?.acceptedNames });
-    this.#pending.add(name);
+    this.#enqueue(name);
     const include = (set: Set<string>, isIn: boolean): unknown => (isIn ? set.add(name) : set.delete(name));
     include(this.#conflicted, conditionOf(crd, 'NamesAccepted')?.status !== 'True');
     include(this.#terminating, crd.metadata.deletionTimestamp !== undefined);
@@ -119,9 +122,14 @@ export class CustomResources {
     return crd.spec.group;
   }
 
+  #enqueue(name: string): void {
+    this.#pending.add(name);
+    this.#queueMetrics.added(name);
+  }
+
   #forget(name: string): void {
     this.#seen.delete(name);
-    for (const set of [this.#pending, this.#conflicted, this.#terminating]) set.delete(name);
+    for (const set of [this.#conflicted, this.#terminating]) set.delete(name);
     this.#hide(name);
   }
 
@@ -165,6 +173,7 @@ export class CustomResources {
       const failed: string[] = [];
       for (const name of this.#pending) {
         this.#pending.delete(name);
+        this.#queueMetrics.begun(name);
         try {
           await this.#settle(name);
         } catch (error) {
@@ -173,10 +182,12 @@ export class CustomResources {
           });
           failed.push(name);
         }
+        this.#queueMetrics.done(name);
       }
       if (failed.length === 0) continue;
+      this.#queueMetrics.retryCount += failed.length;
       await clock.sleep(RETRY_MS);
-      for (const name of failed) if (this.#seen.has(name)) this.#pending.add(name);
+      for (const name of failed) if (this.#seen.has(name)) this.#enqueue(name);
     }
   }
 

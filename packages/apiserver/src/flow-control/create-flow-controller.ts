@@ -12,6 +12,7 @@ export function createFlowController(context: Context<ApiServerFlags> & Storage)
   return new FlowController({
     lookup,
     clock,
+    metrics: context.metrics,
     requestsMax: flags['max-requests-inflight'] + flags['max-mutating-requests-inflight'],
     listBytes: ({ group, version, resource }) => {
       const found = served.find(group, version, resource);

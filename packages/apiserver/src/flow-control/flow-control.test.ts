@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isStatus } from '@kubelab/api';
-import { FakeClock } from '@kubelab/component-base/testing';
+import { Metrics } from '@kubelab/component-base';
+import { FakeClock, metricValue } from '@kubelab/component-base/testing';
 import { requestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
 import { Harness } from '../testing/harness.ts';
@@ -15,7 +16,8 @@ test('A4 a client that floods the server gets 429, while other users, lease rene
   const api = await Harness.start();
   t.after(() => api.stop());
   const clock = new FakeClock();
-  const limiter = new FlowController({ lookup: api.server.lookup, clock, requestsMax: 60 });
+  const metrics = new Metrics();
+  const limiter = new FlowController({ lookup: api.server.lookup, clock, metrics, requestsMax: 60 });
   const list = info('GET', '/api/v1/pods');
   const flood: Promise<Seat | Error>[] = [];
   for (let i = 0; i < 2000; i++)
@@ -37,14 +39,18 @@ test('A4 a client that floods the server gets 429, while other users, lease rene
   await clock.advance(0);
   assert.equal(order, 'ann', 'one of the next free seats is not the flooder’s');
 
+  const flow = (name: string, labels = {}) =>
+    metricValue(metrics, `apiserver_flowcontrol_${name}`, { flow_schema: 'global-default', ...labels });
+  const queued = await flow('current_inqueue_requests');
+  assert.ok(queued !== undefined && queued > 0);
+
   // A request that waits too long is rejected, and the error includes the reason.
   await clock.advance(15_000);
   const outcomes = await Promise.all(flood);
   assert.ok(outcomes.filter((one) => one instanceof Error).length > 1900);
-  assert.match(
-    Object.keys(limiter.rejections()).join(),
-    /priority_level="global-default",flow_schema="global-default",reason="time-out"/,
-  );
+  assert.equal(await flow('rejected_requests_total', { reason: 'time-out' }), queued);
+  assert.equal(await flow('request_wait_duration_seconds_sum', { execute: false }), 15 * queued);
+  assert.equal(await flow('current_inqueue_requests'), 0);
 });
 
 test('the debug endpoints show the requests of each priority level', async (t) => {
@@ -87,7 +93,7 @@ test('a list request occupies seats in proportion to its size, and releases all 
   const listBytes = () => 350_000;
   const clock = new FakeClock();
   const limiter = new FlowController({ lookup: api.server.lookup, clock, requestsMax: 600, listBytes });
-  const inUse = () => limiter.counts('inUse')['priority_level="global-default"'];
+  const inUse = () => limiter.levels.find(({ name }) => name === 'global-default')?.inUse;
   const list = await limiter.enter(info('GET', '/api/v1/pods'), person('ann'));
   assert.equal(inUse(), 4);
   const get = await limiter.enter(info('GET', '/api/v1/namespaces/a/pods/b'), person('ann'));
@@ -149,7 +155,7 @@ test("a priority level respects borrowingLimitPercent, and cannot borrow the exe
     const get = info('GET', '/api/v1/namespaces/a/pods/b');
     let seats = 0;
     while (!(limiter.enter(get, person('ann')) instanceof Promise)) seats++;
-    return { seats, nominal: limiter.counts('nominal')['priority_level="global-default"'] ?? 0 };
+    return { seats, nominal: limiter.levels.find(({ name }) => name === 'global-default')?.nominal ?? 0 };
   }
   const borrowing = (borrowingLimitPercent: number | null) =>
     seatsAfter('global-default', { limited: { borrowingLimitPercent } });

@@ -1,14 +1,16 @@
 import { errors, FlowSchema, PriorityLevelConfiguration } from '@kubelab/api';
-import type { Clock } from '@kubelab/component-base';
+import { type Clock, Metrics } from '@kubelab/component-base';
 import { isLongRunning, type RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
 import type { Lookup } from '../objects/lookup.ts';
 import { flowOf, inOrder, schemaFor } from './classify.ts';
+import { FlowMetrics } from './flow-metrics.ts';
 import { Level, type RequestRecord } from './level.ts';
 
 export interface FlowControlOptions {
   readonly lookup: Lookup;
   readonly clock: Clock;
+  readonly metrics?: Metrics;
   /** The sum of `--max-requests-inflight` and `--max-mutating-requests-inflight`. */
   readonly requestsMax: number;
   /** Estimated bytes of all objects that a list request reads. */
@@ -21,6 +23,8 @@ export interface FlowControlOptions {
 export interface Seat {
   /** Response headers that identify the FlowSchema and the priority level. */
   readonly headers: Readonly<Record<string, string>>;
+  /** How long the request waited in a queue. */
+  readonly queuedMs?: number;
   /** Releases the seat, so that a waiting request can run. */
   leave(): void;
 }
@@ -55,10 +59,11 @@ export class FlowController {
   #version = '';
   #readOnly = 0;
   #mutating = 0;
-  readonly #rejected = new Map<string, number>();
+  readonly #metrics: FlowMetrics;
 
   constructor(options: FlowControlOptions) {
     this.#options = options;
+    this.#metrics = new FlowMetrics(options.metrics ?? new Metrics(), this);
   }
 
   get readOnly(): number {
@@ -96,21 +101,10 @@ export class FlowController {
     return this.#wait(request, totalMs * WAIT_SHARE);
   }
 
-  /** Returns the given count for each priority level, keyed by metric label. */
-  counts(what: 'inUse' | 'waitingCount' | 'nominal'): Record<string, number> {
-    return Object.fromEntries(
-      [...this.#levels.values()].map((level) => [`priority_level="${level.name}"`, level[what]]),
-    );
-  }
-
   /** The priority levels, sorted by name. */
   get levels(): readonly Level[] {
     this.#refresh();
     return [...this.#levels.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  }
-
-  rejections(): Record<string, number> {
-    return Object.fromEntries(this.#rejected);
   }
 
   /**
@@ -135,7 +129,10 @@ export class FlowController {
     const { level, schema, record } = entering;
     record.startedMs = this.#options.clock.now();
     level.start(record);
+    const queuedMs = record.queueIndex < 0 ? 0 : record.startedMs - record.arrivedMs;
+    this.#metrics.started(level, record, queuedMs);
     return {
+      queuedMs,
       headers: {
         'x-kubernetes-pf-flowschema-uid': schema.metadata.uid,
         'x-kubernetes-pf-prioritylevel-uid': level.uid,
@@ -143,6 +140,7 @@ export class FlowController {
       leave: () => {
         count();
         level.end(record);
+        this.#metrics.ended(level, record, this.#options.clock.now());
         this.#startWaiting();
       },
     };
@@ -157,8 +155,7 @@ export class FlowController {
       };
       const takeOut = level.enqueue(record, give);
       const refuse = (reason: string) => {
-        const labels = `priority_level="${level.name}",flow_schema="${record.schema}",reason="${reason}"`;
-        this.#rejected.set(labels, (this.#rejected.get(labels) ?? 0) + 1);
+        this.#metrics.rejected(level, record, reason, this.#options.clock.now());
         reject(errors.tooManyRequests('Too many requests, please try again later.', 1));
       };
       const timer = this.#options.clock.setTimer(waitMaxMs, () => {

@@ -1,4 +1,4 @@
-import { HealthMetrics, healthReport, metricsText } from '@kubelab/component-base';
+import { HealthMetrics, healthReport, type Metrics } from '@kubelab/component-base';
 import { textBody } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
 
@@ -14,15 +14,15 @@ export interface HealthCheck {
  * Routes for `/livez`, `/readyz` and the older `/healthz`. Unlike `/readyz`, `/healthz` still succeeds during shutdown. `/metrics/slis`
  * reports the results of the checks.
  */
-export function healthRoutes(checks: readonly HealthCheck[]): NonResourceRoute[] {
-  const metrics = new HealthMetrics();
+export function healthRoutes(checks: readonly HealthCheck[], registry?: Metrics): NonResourceRoute[] {
+  const metrics = new HealthMetrics(registry);
   const live = checks.filter((check) => check.isForReadiness !== true);
   const healthy = checks.filter((check) => check.name !== 'shutdown');
   return [
     route('/livez', live, metrics),
     route('/readyz', checks, metrics),
     route('/healthz', healthy, metrics),
-    { path: '/metrics/slis', handle: () => textBody(200, metricsText(metrics.families)) },
+    { path: '/metrics/slis', handle: async () => textBody(200, await metrics.page.text()) },
   ];
 }
 

@@ -4,7 +4,6 @@ import type { Context } from '../context.ts';
 import type { ApiServerFlags } from '../flags.ts';
 import { dumpLevels, dumpQueues, dumpRequests } from '../flow-control/dump.ts';
 import type { FlowController } from '../flow-control/flow-controller.ts';
-import type { RequestMetrics } from '../metrics.ts';
 import type { Storage } from '../objects/storage.ts';
 import { jsonBody, textBody, withHeaders } from '../respond/body.ts';
 import { discoveryRoutes } from './discovery.ts';
@@ -18,7 +17,6 @@ import { flagzRoute, statuszRoute } from './zpages.ts';
 export interface RoutesDeps extends Context<ApiServerFlags>, Storage {
   /** The address at which other components reach this server. */
   readonly address: string;
-  readonly metrics: RequestMetrics;
   readonly limiter: FlowController;
   readonly aggregator: Aggregator;
   readonly tokens: ServiceAccountTokens;
@@ -47,15 +45,12 @@ export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
     Object.entries(flags).map(([name, value = '']) => [name, String(value)]),
   );
   const routes: NonResourceRoute[] = [
-    ...healthRoutes(healthChecks(deps)),
+    ...healthRoutes(healthChecks(deps), metrics),
     versionRoute(),
     ...discoveryRoutes(address, served, aggregator),
     ...openapiRoutes(clock, served, aggregator),
     ...issuerRoutes(tokens, () => flags['service-account-jwks-uri'] || `https://${address()}/openid/v1/jwks`),
-    {
-      path: '/metrics',
-      handle: async () => textBody(200, metrics.text() + ((await deps.store.metrics?.()) ?? '')),
-    },
+    { path: '/metrics', handle: async () => textBody(200, await metrics.text()) },
     ...(features.enabled('ComponentFlagz') ? [flagzRoute(flagTexts)] : []),
   ];
   if (features.enabled('ComponentStatusz')) {

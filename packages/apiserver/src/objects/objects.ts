@@ -133,12 +133,9 @@ export class Objects {
     return cache;
   }
 
-  /** Returns the number of cached objects per resource, keyed by metric label. */
-  counts(): Record<string, number> {
-    const counts: Record<string, number> = {};
-    for (const [prefix, cache] of this.#caches)
-      counts[`resource="${prefix.slice('/registry/'.length)}"`] = cache.size;
-    return counts;
+  /** Returns the number of cached objects per resource. */
+  counts(): [resource: string, count: number][] {
+    return [...this.#caches].map(([prefix, { size }]) => [prefix.slice('/registry/'.length), size]);
   }
 
   /** See `Freshness.upToDate`. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KubeObject } from '@kubelab/api';
 import { resources } from '@kubelab/api/server';
-import { must } from '@kubelab/component-base';
+import { Metrics, must } from '@kubelab/component-base';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { CertificateMetrics } from './certificate-metrics.ts';
 
@@ -19,11 +19,12 @@ test('a certificate is counted once, and as honored only if it has the requested
       spec: { signerName: 'example.com/a', expirationSeconds: days * 86_400 },
       status: { certificate },
     }) as unknown as KubeObject;
-  const metrics = new CertificateMetrics();
+  const registry = new Metrics();
+  const metrics = new CertificateMetrics(registry);
   metrics.observe(type, request(10), request(10));
   metrics.observe(type, request(10, btoa(cert)), request(10));
   metrics.observe(type, request(10, btoa(cert)), request(10, btoa(cert)));
   metrics.observe(type, request(20, btoa(cert)), request(20));
-  assert.match(metrics.text(), /requested_duration_total\{signerName="other"\} 2$/m);
-  assert.match(metrics.text(), /honored_duration_total\{signerName="other"\} 1$/m);
+  assert.match(await registry.text(), /requested_duration_total\{signerName="other"\} 2$/m);
+  assert.match(await registry.text(), /honored_duration_total\{signerName="other"\} 1$/m);
 });

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { realClock, silentLogger } from '@kubelab/component-base';
+import { Metrics, realClock, silentLogger } from '@kubelab/component-base';
 import { eventually, freePort } from '@kubelab/component-base/testing';
 import { startStore } from '../testing/lab.ts';
 import { createEtcdStore } from './etcd-store.ts';
@@ -15,7 +15,11 @@ test('with --etcd-prefix, objects are stored under that prefix only, and request
   const url = `http://127.0.0.1:${await freePort()}`;
   const etcd = startStore(folder, url, await freePort());
   const options = { endpoints: [url], clock: realClock, log: silentLogger };
-  const [plain, prefixed] = [createEtcdStore(options), createEtcdStore(options, 'other/')];
+  const registry = new Metrics();
+  const [plain, prefixed] = [
+    createEtcdStore(options),
+    createEtcdStore({ ...options, metrics: registry }, 'other/'),
+  ];
   t.after(async () => {
     plain.close();
     prefixed.close();
@@ -32,7 +36,7 @@ test('with --etcd-prefix, objects are stored under that prefix only, and request
   assert.deepEqual(await keys(prefixed, '/registry'), ['/registry/pods/a']);
   assert.deepEqual(await keys(plain, '/registry'), []);
   assert.deepEqual(await keys(plain, '/other'), ['/other/pods/a']);
-  const metrics = (await prefixed.metrics?.()) ?? '';
+  const metrics = await registry.text();
   assert.match(metrics, /^etcd_request_duration_seconds_count\{operation="update"\} 1$/m);
   assert.match(metrics, /^apiserver_storage_size_bytes\{.*\} \d+$/m);
 });

@@ -1,11 +1,19 @@
 import { posix } from 'node:path';
-import { type Clock, errorMessage, inGoWording, metricsText } from '@kubelab/component-base';
+import {
+  type Clock,
+  errorMessage,
+  gauge,
+  histogram,
+  inGoWording,
+  Metrics,
+  type Series,
+} from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { RpcError, StatusCode } from '@kubelab/rpc';
 import { EtcdClient, type EtcdClientOptions } from '@kubelab/rpc/client';
 import { EventType, isCompacted, isFutureRevision, textOf } from '@kubelab/rpc/etcd';
 import type * as pb from '@kubelab/rpc/etcd';
-import { Histogram } from '../core/histogram.ts';
+import { LATENCY_BUCKETS } from '../core/latency-buckets.ts';
 import {
   type KeyValue,
   type LeaseId,
@@ -23,28 +31,40 @@ import {
 } from './store.ts';
 
 const REGISTRY = '/registry';
-const BUCKETS_SECONDS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+const DURATION = histogram(
+  'etcd_request_duration_seconds',
+  'Latency of requests to etcd.',
+  ['operation'],
+  LATENCY_BUCKETS,
+);
+const SIZE = gauge('apiserver_storage_size_bytes', 'The size of the etcd database.', ['storage_cluster_id']);
 /** How long a scrape waits for the size of the database. It is short, because metrics matter most while etcd is down. */
 const STATUS_TIMEOUT_MS = 500;
 /** A call that fails after this long has outlasted any leader election. It is also the request timeout of upstream's etcd. */
 const OVERDUE_MS = 7000;
 
 /** Implements `Store` with any etcd v3 cluster. Keys that start with `/registry` are stored under `prefix` instead. */
-export function createEtcdStore(options: EtcdClientOptions, prefix = REGISTRY): Store {
+export function createEtcdStore(
+  { metrics = new Metrics(), ...options }: EtcdClientOptions & { readonly metrics?: Metrics | undefined },
+  prefix = REGISTRY,
+): Store {
   const root = posix.join('/', prefix).replace(/\/$/, '');
-  return new EtcdStore(new EtcdClient({ ...options, batchesWrites: true }), root, options.clock);
+  return new EtcdStore(new EtcdClient({ ...options, batchesWrites: true }), root, options.clock, metrics);
 }
 
 class EtcdStore implements Store {
   readonly #client: EtcdClient;
   readonly #prefix: string;
   readonly #clock: Clock;
-  readonly #durations = { get: new Histogram(BUCKETS_SECONDS), update: new Histogram(BUCKETS_SECONDS) };
+  readonly #durations: Readonly<Record<'get' | 'update', Series>>;
 
-  constructor(client: EtcdClient, prefix: string, clock: Clock) {
+  constructor(client: EtcdClient, prefix: string, clock: Clock, metrics: Metrics) {
     this.#clock = clock;
     this.#client = client;
     this.#prefix = prefix;
+    const timesOf = (operation: string) => metrics.series(DURATION, { operation });
+    this.#durations = { get: timesOf('get'), update: timesOf('update') };
+    metrics.onScrape((scrape) => this.#collect(scrape));
   }
 
   async range(request: RangeRequest): Promise<RangeResult> {
@@ -122,29 +142,11 @@ class EtcdStore implements Store {
     this.#client.close();
   }
 
-  async metrics(): Promise<string> {
+  async #collect(scrape: Metrics): Promise<void> {
     const status = await this.#client
       .status(undefined, { timeoutMs: STATUS_TIMEOUT_MS })
       .catch(harmless('if the size is unknown, the gauge has no sample'));
-    const samples =
-      status === undefined
-        ? []
-        : [{ labels: { storage_cluster_id: 'etcd-0' }, value: Number(status.dbSize) }];
-    const name = 'etcd_request_duration_seconds';
-    return [
-      `# HELP ${name} Latency of requests to etcd.\n# TYPE ${name} histogram`,
-      ...Object.entries(this.#durations).map(([operation, series]) =>
-        series.text(name, `operation="${operation}"`),
-      ),
-      metricsText([
-        {
-          name: 'apiserver_storage_size_bytes',
-          help: 'The size of the etcd database.',
-          type: 'gauge',
-          samples,
-        },
-      ]),
-    ].join('\n');
+    if (status !== undefined) scrape.set(SIZE, { storage_cluster_id: 'etcd-0' }, Number(status.dbSize));
   }
 
   async #timed<T>(operation: 'get' | 'update', call: Promise<T>): Promise<T> {

@@ -1,7 +1,5 @@
 /** The storage interface that the API server uses. It follows etcd's data model, with string keys. Revisions are safe integers. */
 export interface Store {
-  /** Returns metrics about etcd in Prometheus' text format. */
-  metrics?(): Promise<string>;
   range(request: RangeRequest): Promise<RangeResult>;
   txn(request: TxnRequest): Promise<TxnResult>;
   /** Grants a lease for `ttlSeconds`. Keys that were written with its id are deleted when it expires. */

@@ -3,9 +3,9 @@ import { isStatus } from '@kubelab/api';
 import type { Cause } from '@kubelab/api/trace';
 import {
   type Clock,
+  familiesOf,
   isInternalError,
   type Logger,
-  type MetricFamily,
   reportInternalError,
   type Timer,
 } from '@kubelab/component-base';
@@ -38,7 +38,7 @@ export function terminal(message: string, cause?: unknown): TerminalError {
 export function createController(spec: ControllerSpec, deps: RuntimeDeps): Controller {
   const { clock } = deps;
   const log = deps.log.child({ controller: spec.name });
-  const queue = new WorkQueue({ clock });
+  const queue = new WorkQueue({ clock, metrics: deps.metrics, name: spec.name });
   /**
    * For tracing: the writes that caused each key to be queued. `delayedFor` holds the writes behind each delayed requeue. Its entry for a
    * key is only used if no newer write has queued that key.
@@ -52,7 +52,7 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
     remember(key, currentCauses());
     queue.addAfter(key, afterMs);
   });
-  return { name: spec.name, run, metrics: () => queueMetrics(spec.name, queue) };
+  return { name: spec.name, run, metrics: () => familiesOf((scrape) => queue.metrics.collect(scrape)) };
 
   async function run(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
@@ -137,25 +137,6 @@ class PassContext implements ReconcileContext {
   end(): void {
     this.#deadline?.timer.cancel();
   }
-}
-
-function queueMetrics(name: string, queue: WorkQueue): MetricFamily[] {
-  const family = (metric: string, help: string, type: MetricFamily['type'], value: number) => ({
-    name: metric,
-    help,
-    type,
-    samples: [{ labels: { name }, value }],
-  });
-  return [
-    family('workqueue_depth', 'Current depth of workqueue', 'gauge', queue.depth),
-    family('workqueue_adds_total', 'Total number of adds handled by workqueue', 'counter', queue.addCount),
-    family(
-      'workqueue_retries_total',
-      'Total number of retries handled by workqueue',
-      'counter',
-      queue.retryCount,
-    ),
-  ];
 }
 
 /** Starts the informers, waits for their caches to sync, and runs every controller until the signal is aborted. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FakeClock, settle } from '@kubelab/component-base/testing';
+import { Metrics } from '@kubelab/component-base';
+import { FakeClock, metricValue, settle } from '@kubelab/component-base/testing';
 import { WorkQueue } from './work-queue.ts';
 
 function setUp() {
@@ -82,4 +83,22 @@ test('shutting down drops queued keys and wakes waiting workers', async () => {
   queue.add('b');
   assert.equal(await queue.get(), undefined);
   assert.equal(clock.pendingTimers, 0);
+});
+
+test('the metrics tell how long keys wait and how long they are processed', async () => {
+  const [clock, metrics] = [new FakeClock(), new Metrics()];
+  const queue = new WorkQueue({ clock, metrics, name: 'jobs' });
+  const values = (...names: string[]) =>
+    Promise.all(names.map((name) => metricValue(metrics, `workqueue_${name}`, { name: 'jobs' })));
+  for (const key of ['a', 'a', 'b']) queue.add(key);
+  await clock.advance(2000);
+  await queue.get();
+  await clock.advance(3000);
+  assert.deepEqual(
+    await values('adds_total', 'depth', 'queue_duration_seconds_sum', 'unfinished_work_seconds'),
+    [2, 1, 2, 3],
+  );
+  queue.doneAfter('a', 1000);
+  await clock.advance(1000);
+  assert.deepEqual(await values('work_duration_seconds_sum', 'longest_running_processor_seconds'), [3, 0]);
 });

@@ -5,11 +5,14 @@
  *   WQ-2  a key is never processed twice at the same time; if it is added meanwhile, it is queued again after `done`
  *   WQ-3  if a key is added with a delay several times, the earliest due time applies; an immediate add cancels the delayed ones
  */
-import { assertShared, type Clock, type Timer } from '@kubelab/component-base';
+import { assertShared, type Clock, Metrics, QueueMetrics, type Timer } from '@kubelab/component-base';
 import type { ObjectKey } from '../types.ts';
 
 export interface WorkQueueOptions {
   readonly clock: Clock;
+  /** The registry for the `workqueue_*` metrics, and the value of their `name` label. */
+  readonly metrics?: Metrics | undefined;
+  readonly name?: string;
   /** Delay after the first failure of a key. It doubles with each further one. */
   readonly backoffFirstMs?: number;
   readonly backoffMaxMs?: number;
@@ -33,18 +36,23 @@ export class WorkQueue {
   readonly #failureCounts = new Map<ObjectKey, number>();
   readonly #getters: ((key: ObjectKey | undefined) => void)[] = [];
   #isShutDown = false;
-  /** Counters for added keys and for retries. Duplicate adds are not counted. */
-  addCount = 0;
-  retryCount = 0;
+  readonly metrics: QueueMetrics;
 
   constructor(options: WorkQueueOptions) {
     this.#clock = options.clock;
+    this.metrics = new QueueMetrics(options.name ?? '', options.metrics ?? new Metrics(), options.clock);
     this.#backoffFirstMs = options.backoffFirstMs ?? BACKOFF_FIRST_MS;
     this.#backoffMaxMs = options.backoffMaxMs ?? BACKOFF_MAX_MS;
   }
 
   get depth(): number {
     return this.#queue.length;
+  }
+  get addCount(): number {
+    return this.metrics.addCount;
+  }
+  get retryCount(): number {
+    return this.metrics.retryCount;
   }
   get waitingCount(): number {
     return this.#waiting.size;
@@ -60,7 +68,7 @@ export class WorkQueue {
     this.#cancelWaiting(key); // A delayed retry is no longer needed (WQ-3).
     if (this.#dirty.has(key)) return; // The key is already queued (WQ-1).
     this.#dirty.add(key);
-    this.addCount++;
+    this.metrics.added(key);
     if (!this.#processing.has(key)) this.#offer(key); // If the key is being processed, `done` queues it again (WQ-2).
   }
   // #endregion
@@ -79,7 +87,7 @@ export class WorkQueue {
   addRateLimited(key: ObjectKey): void {
     const failureCount = this.failureCount(key);
     this.#failureCounts.set(key, failureCount + 1);
-    this.retryCount++;
+    this.metrics.retryCount++;
     this.addAfter(key, Math.min(this.#backoffFirstMs * 2 ** failureCount, this.#backoffMaxMs));
   }
 
@@ -101,12 +109,14 @@ export class WorkQueue {
 
   done(key: ObjectKey): void {
     assertShared(this.#processing.delete(key), 'WQ-2', `${key} was not being processed`);
+    this.metrics.done(key);
     if (this.#dirty.has(key) && !this.#isShutDown) this.#offer(key);
   }
 
   /** Like `done`, but the key stays in progress for another `delayMs`. */
   doneAfter(key: ObjectKey, delayMs: number): void {
     if (this.#isShutDown) return this.done(key);
+    this.metrics.done(key);
     const timer = this.#clock.setTimer(delayMs, () => {
       this.#resting.delete(timer);
       this.done(key);
@@ -138,6 +148,7 @@ export class WorkQueue {
   #begin(key: ObjectKey): void {
     assertShared(!this.#processing.has(key), 'WQ-2', key);
     this.#processing.add(key);
+    this.metrics.begun(key);
     this.#dirty.delete(key);
   }
 

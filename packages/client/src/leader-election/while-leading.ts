@@ -1,7 +1,7 @@
 /** Leader election as the scheduler and the controller manager use it, with upstream's flags. */
 import { hostname } from 'node:os';
-import type { ComponentContext, FlagSpecs } from '@kubelab/component-base';
-import type { LeaderElectionOptions } from '../types.ts';
+import { type ComponentContext, type FlagSpecs, gauge, Metrics } from '@kubelab/component-base';
+import type { LeaderElectionOptions, RuntimeDeps } from '../types.ts';
 import { runLeaderElection } from './leader-election.ts';
 
 export const leaderElectionFlags = {
@@ -39,16 +39,32 @@ export const leaderElectionFlags = {
 /** The `reason` of the log entry by which tools tell an exit after a lost election from a crash. */
 export const LEADERSHIP_LOST = 'LeadershipLost';
 
+const IS_LEADER = gauge('leader_election_master_status', '1 if this instance holds the Lease, otherwise 0.', [
+  'name',
+]);
+
 /** Starts `work` when the lease is acquired, or immediately without `--leader-elect`. Its signal is aborted when leadership ends. */
 export function whileLeading(
-  { flags, clock, random, log, signal, onStop, fatal }: ComponentContext<typeof leaderElectionFlags>,
+  {
+    flags,
+    clock,
+    random,
+    log,
+    metrics,
+    signal,
+    onStop,
+    fatal,
+  }: Omit<ComponentContext<typeof leaderElectionFlags>, 'metrics'> & Pick<RuntimeDeps, 'metrics'>,
   lease: Pick<LeaderElectionOptions, 'client' | 'name' | 'events' | 'onStoppedLeading'>,
   work: (signal: AbortSignal) => Promise<unknown>,
 ): void {
-  const onStartedLeading = (leading: AbortSignal) =>
-    void work(leading).catch((error: unknown) => {
+  const isLeader = (metrics ?? new Metrics()).series(IS_LEADER, { name: lease.name });
+  const onStartedLeading = (leading: AbortSignal) => {
+    isLeader.value = 1;
+    work(leading).catch((error: unknown) => {
       if (!leading.aborted) fatal('the leader failed with an error', error);
     });
+  };
   if (!flags['leader-elect']) return onStartedLeading(signal);
   const election = runLeaderElection(
     {
@@ -63,6 +79,7 @@ export function whileLeading(
       log,
       onStartedLeading,
       onStoppedLeading() {
+        isLeader.value = 0;
         log.warn('no longer the leader', { reason: LEADERSHIP_LOST });
         lease.onStoppedLeading();
       },

@@ -11,7 +11,6 @@ import {
   type FlagSpecs,
   HealthMetrics,
   type Logger,
-  type MetricFamily,
   Metrics,
   METRICS_CONTENT_TYPE,
   metricsText,
@@ -64,15 +63,6 @@ export interface ServingOptions extends ReviewClients {
   readonly metrics: Metrics | (() => string | Promise<string>);
   /** While this returns true, the port also serves `/metrics` to everyone without TLS, as CoreDNS does. */
   readonly servesPlainMetrics?: () => boolean;
-}
-
-export function leadership(name: string, isLeader: boolean): MetricFamily {
-  return {
-    name: 'leader_election_master_status',
-    help: 'Gauge of if the reporting system is master of the relevant lease, 0 indicates backup, 1 indicates master.',
-    type: 'gauge',
-    samples: [{ labels: { name }, value: isLeader ? 1 : 0 }],
-  };
 }
 
 const HEALTH = ['/healthz', '/livez', '/readyz'];
@@ -185,9 +175,12 @@ async function answer(
       if (!isAllowed)
         return send(403, `Forbidden: User "${user.username}" cannot ${verb} path "${url.pathname}"\n`);
     }
-    if (url.pathname === '/metrics/slis') return send(200, await slis.page.text(), METRICS_CONTENT_TYPE);
-    if (url.pathname !== '/metrics') return send(404, '404 page not found\n');
     const { metrics } = options;
+    const [, name] = /^\/metrics\/(\w+)$/.exec(url.pathname) ?? [];
+    const page =
+      name === 'slis' ? slis.page : metrics instanceof Metrics ? metrics.findPage(name ?? '') : undefined;
+    if (page !== undefined) return send(200, await page.text(), METRICS_CONTENT_TYPE);
+    if (url.pathname !== '/metrics') return send(404, '404 page not found\n');
     const text =
       metrics instanceof Metrics ? await metrics.text() : (await metrics()) + metricsText(processMetrics());
     send(200, text, METRICS_CONTENT_TYPE);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errors, isStatus } from '@kubelab/api';
-import { seededRandom, silentLogger } from '@kubelab/component-base';
-import { FakeClock } from '@kubelab/component-base/testing';
+import { Metrics, seededRandom, silentLogger } from '@kubelab/component-base';
+import { FakeClock, metricValue } from '@kubelab/component-base/testing';
 import type { CallRequest, KubeVerb } from '@kubelab/rpc/kube-api';
 import { callServers } from './call.ts';
 import { Servers } from './servers.ts';
@@ -25,6 +25,7 @@ function setUp(scripts: Record<string, Answer[]>) {
   const clock = new FakeClock();
   const servers = new Servers(Object.keys(scripts), clock, seededRandom(1));
   const asked: string[] = [];
+  const metrics = new Metrics();
   const transportTo = async ({ url }: { url: string }) => ({
     async call(_request: CallRequest, timeoutMs: number) {
       asked.push(url);
@@ -42,13 +43,13 @@ function setUp(scripts: Record<string, Answer[]>) {
   });
   const call = (verb: KubeVerb, timeoutMs = 10_000) => {
     const request = { verb, path: '/api/v1/pods', query: '', contentType: '', body: new Uint8Array(0) };
-    const result = callServers({ servers, clock, transportTo }, request, timeoutMs);
+    const result = callServers({ servers, clock, metrics, transportTo }, request, timeoutMs);
     return result.then(
       ({ code }) => code,
       (error: unknown) => error,
     );
   };
-  return { clock, call, asked, servers };
+  return { clock, call, asked, servers, metrics };
 }
 
 test('CLIENT-4 a write waits for a server that answers health checks, but not for a silent one', async () => {
@@ -195,4 +196,17 @@ test('a server that has never responded is reported at its first failure, and on
   await clock.advance(10_000);
   await failure;
   assert.equal(warnings.length, 1);
+});
+
+test('each attempt is counted by server and status code', async () => {
+  const { clock, call, metrics } = setUp({ 'grpcs://a:1': ['hangs'], 'https://b:2': [ok] });
+  const result = call('list');
+  await clock.advance(10_000);
+  assert.equal(await result, 200);
+  assert.equal(await metricValue(metrics, 'rest_client_requests_total', { host: 'a:1', code: '<error>' }), 1);
+  assert.equal(
+    await metricValue(metrics, 'rest_client_requests_total', { host: 'b:2', code: 200, method: 'GET' }),
+    1,
+  );
+  assert.equal(await metricValue(metrics, 'rest_client_request_duration_seconds_sum', { host: 'a:1' }), 5);
 });

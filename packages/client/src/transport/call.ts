@@ -1,7 +1,8 @@
 import { type ApiError, apiErrorFrom, type Status } from '@kubelab/api';
-import type { Clock, Logger } from '@kubelab/component-base';
+import type { Clock, Logger, Metrics } from '@kubelab/component-base';
 import type { CallRequest } from '@kubelab/rpc/kube-api';
 import { awaitWrite, SilenceError } from './await-write.ts';
+import { recordRequest } from './request-metrics.ts';
 import type { Server, Servers } from './servers.ts';
 import { textOf, type Transport, TransportError, type TransportResponse } from './transport.ts';
 
@@ -9,6 +10,7 @@ export interface CallDeps {
   readonly servers: Servers;
   readonly clock: Clock;
   readonly log?: Logger;
+  readonly metrics?: Metrics | undefined;
   transportTo(server: Server): Promise<Transport>;
 }
 
@@ -40,6 +42,12 @@ export async function callServers(
     const startMs = clock.monotonic();
     const since = server.lost.signal;
     const leftMs = Math.max(deadlineMs - startMs, 1);
+    const record = (response?: TransportResponse) =>
+      recordRequest(
+        deps.metrics,
+        { url: server.url, verb: request.verb, tookMs: clock.monotonic() - startMs },
+        response,
+      );
     try {
       // Give a read only half of the remaining time, so that another server can be tried if this one hangs.
       const attemptMs = isRead && servers.count > 1 ? leftMs / 2 : leftMs;
@@ -47,6 +55,7 @@ export async function callServers(
       const response = await (isPatient && !isRead
         ? awaitWrite(request, { server, transport, clock })
         : transport.call(request, attemptMs));
+      record(response);
       servers.heard(server);
       if (response.code < 400) return response;
       const refusal = refusalOf(response.code, response.body);
@@ -60,6 +69,7 @@ export async function callServers(
       }
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
+      record();
       // Report a server's very first failure at once, because a wrong address would otherwise go unmentioned until the call gives up.
       if (server.heardAtMs < 0 && server.failureCount === 0)
         deps.log?.warn('failed to reach the API server', { err: error.message });

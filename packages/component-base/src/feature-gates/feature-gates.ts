@@ -42,13 +42,13 @@ export class FeatureGates {
   }
 
   /** Sets `kubernetes_feature_enabled`. */
-  collect(scrape: Metrics): void {
+  readonly collect = (scrape: Metrics): void => {
     for (const [name, { stage }] of SPECS) scrape.set(ENABLED, { name, stage }, this.#isOn(name) ? 1 : 0);
-  }
+  };
 
   /** @deprecated Use `collect`. */
   get metrics(): MetricFamily {
-    return must(familiesOf((scrape) => this.collect(scrape))[0], 'there are feature gates');
+    return must(familiesOf(this.collect)[0], 'there are feature gates');
   }
 }
 

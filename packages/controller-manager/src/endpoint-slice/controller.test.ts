@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Endpoints, EndpointSlice, type NewObject, Node, Pod, Service } from '@kubelab/api';
+import {
+  Endpoints,
+  EndpointSlice,
+  MEMBERS_SCHEDULER,
+  type NewObject,
+  Node,
+  Pod,
+  Service,
+} from '@kubelab/api';
 import type { FakeKubeClient } from '@kubelab/client/testing';
 import fc from 'fast-check';
 import { clusterDnsController } from '../cluster-dns/controller.ts';
@@ -210,6 +218,18 @@ test('the pods of a deleted node get no more traffic, unless publishNotReadyAddr
     await quiet();
     assert.equal(conditions(client).length, publishNotReadyAddresses ? 1 : 0);
   }
+});
+
+test('a pod that represents the control plane is an endpoint, although it has no Node', async (t) => {
+  const { client, quiet, stop } = await start({}, []);
+  t.after(stop);
+  const pod = podOf({ name: 'kube-scheduler-1', ip: '172.30.0.5' });
+  client.seed(Pod, {
+    ...pod,
+    spec: { ...pod.spec, nodeName: 'control-plane', schedulerName: MEMBERS_SCHEDULER },
+  });
+  await quiet();
+  assert.deepEqual(conditions(client), [['172.30.0.5', true, true, false]]);
 });
 
 test('EPS-1 EPS-2 slices follow random pod changes with at most 100 endpoints each and no needless writes', () => {

@@ -5,6 +5,7 @@ import {
   type EndpointSlice,
   hashOf,
   isEndpointReady,
+  isMemberPod,
   type Node,
   semanticEqual,
   SERVICE_NAME_LABEL,
@@ -139,8 +140,11 @@ function wantedGroups(
 ): { readonly groups: Map<string, Group>; readonly hintProblem?: string | undefined } {
   const groups = new Map<string, Group>();
   // The pods of a node that was deleted get no more traffic, even before they are removed.
-  const isPlaced = ({ spec }: CachedPod) =>
-    service.spec.publishNotReadyAddresses === true || nodes(spec.nodeName ?? '') !== undefined;
+  // The pods that represent the control plane have no Node.
+  const isPlaced = (pod: CachedPod) =>
+    service.spec.publishNotReadyAddresses === true ||
+    isMemberPod(pod) ||
+    nodes(pod.spec.nodeName ?? '') !== undefined;
   const candidates = pods.filter((pod) => isEndpointPod(pod) && isPlaced(pod));
   let hintProblem: string | undefined;
   for (const addressType of familiesOf(service)) {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { getCondition, Lease, type NewObject, Node, Pod, ReplicaSet, type Toleration } from '@kubelab/api';
 import { failing, type FakeKubeClient } from '@kubelab/client/testing';
-import { rfc3339, rfc3339Micro } from '@kubelab/component-base';
-import { FakeClock } from '@kubelab/component-base/testing';
+import { Metrics, rfc3339, rfc3339Micro } from '@kubelab/component-base';
+import { FakeClock, metricValue } from '@kubelab/component-base/testing';
 import { replicaSetController } from '../replica-set/controller.ts';
 import { taintEvictionController } from '../taint-eviction/controller.ts';
 import { type Harness, makeReady, podSpec, startHarness } from '../testing/harness.ts';
@@ -34,6 +34,7 @@ const readyNode = (name: string): NewObject<Node> => ({
 });
 
 interface Lab extends Harness {
+  readonly metrics: Metrics;
   /** Advances the clock while the given nodes and the leader renew their leases every second. */
   readonly live: (ms: number, ...nodes: string[]) => Promise<void>;
 }
@@ -44,9 +45,10 @@ async function start(
   more?: (client: FakeKubeClient) => void,
   processStartMs?: number,
 ): Promise<Lab> {
+  const metrics = new Metrics();
   const harness = await startHarness(
     (deps) => [
-      nodeLifecycleController(deps, options, deps.client, processStartMs),
+      nodeLifecycleController({ ...deps, metrics }, options, deps.client, processStartMs),
       taintEvictionController(deps),
       replicaSetController(deps),
     ],
@@ -73,6 +75,7 @@ async function start(
     });
   return {
     ...harness,
+    metrics,
     async live(ms, ...nodes) {
       for (let passed = 0; passed < ms; passed += 1_000) {
         await harness.pass(1_000);
@@ -90,7 +93,7 @@ const taints = (client: FakeKubeClient, name: string) =>
   (client.find(Node, name)?.spec.taints ?? []).map(({ key, effect }) => `${key}:${effect}`);
 
 test('a node that stops renewing its lease becomes Unknown and tainted after the grace period; other nodes are unaffected', async (t) => {
-  const { client, live, stop } = await start(['node-1', 'node-2']);
+  const { client, live, metrics, stop } = await start(['node-1', 'node-2']);
   t.after(stop);
   await live(10_000, 'node-1', 'node-2');
   assert.equal(ready(client, 'node-2')?.status, 'True');
@@ -107,6 +110,12 @@ test('a node that stops renewing its lease becomes Unknown and tainted after the
     'node.kubernetes.io/unreachable:NoSchedule',
     'node.kubernetes.io/unreachable:NoExecute',
   ]);
+  for (const [name, value] of Object.entries({
+    unhealthy_nodes_in_zone: 1,
+    zone_health: 50,
+    evictions_total: 1,
+  }))
+    assert.equal(await metricValue(metrics, `node_collector_${name}`, { zone: '' }), value, name);
 });
 
 test('the taints are removed from a node that recovers', async (t) => {

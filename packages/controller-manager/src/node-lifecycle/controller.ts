@@ -36,6 +36,7 @@ import {
   wantedTaints,
 } from './plan.ts';
 import { NodeHeartbeats } from './heartbeats.ts';
+import { collectZones, countEviction } from './zone-metrics.ts';
 import { type EvictionLimits, areAllDown, ZonePace, zoneOf, zonesOf } from './zones.ts';
 
 export type NodeLifecycleFlags = EvictionLimits &
@@ -72,6 +73,7 @@ export function nodeLifecycleController(
   const lastReadiness = new Map<string, string>();
   let zoneStates = '';
   const podsOn = indexByNode(pods);
+  deps.metrics?.onScrape((scrape) => collectZones(scrape, nodes.list()));
 
   return {
     name: 'node-lifecycle',
@@ -196,6 +198,7 @@ export function nodeLifecycleController(
     const { decision, waitMs } = decisionFor(node);
     const taints = wantedTaints(node, decision, rfc3339(clock.now()));
     if (!semanticEqual(taints, node.spec.taints)) await patchSeen(client, Node, node, { spec: { taints } });
+    if (decision === 'evict' && !hasEvictionTaint(node)) countEviction(deps.metrics, node);
     return waitMs;
   }
 

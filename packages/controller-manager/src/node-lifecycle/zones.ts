@@ -59,7 +59,7 @@ export function areAllDown(
 }
 
 /** Nodes with the `exclude-disruption` label do not count towards the health of their zone. */
-function isCounted(node: CachedNode): boolean {
+export function isCounted(node: CachedNode): boolean {
   return node.metadata.labels?.['node.kubernetes.io/exclude-disruption'] === undefined;
 }
 

@@ -8,6 +8,7 @@ const NOT_IN_3_4 = new Set([
   'etcd_server_healthcheck',
   'etcd_server_healthchecks_total',
   'etcd_network_active_peers',
+  'etcd_network_peer_received_bytes_total',
   'etcd_network_peer_sent_bytes_total',
   'etcd_network_peer_sent_failures_total',
   'etcd_network_peer_round_trip_time_seconds',

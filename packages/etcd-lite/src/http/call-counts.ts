@@ -1,14 +1,18 @@
-import type { Clock } from '@kubelab/component-base';
+import { type Clock, DEFAULT_BUCKETS, histogram, type Metrics, type Series } from '@kubelab/component-base';
 import { rpcErrorFrom } from '@kubelab/rpc';
-import { Histogram } from '../core/histogram.ts';
 
 const GO_TYPES = { unary: 'unary', serverStream: 'server_stream', bidi: 'bidi_stream' } as const;
+const HANDLING = histogram(
+  'grpc_server_handling_seconds',
+  'Time to handle an RPC. It needs `--metrics=extensive`.',
+  ['grpc_service', 'grpc_method', 'grpc_type'],
+  DEFAULT_BUCKETS,
+);
 
 /** Counters of one RPC. They are plain numbers, read when metrics are scraped. */
 export class CallCounts {
-  readonly goType: (typeof GO_TYPES)[keyof typeof GO_TYPES];
-  /** A histogram of call durations, with the same buckets as go-grpc-prometheus. Undefined unless `--metrics=extensive` is set. */
-  readonly seconds: Histogram | undefined;
+  readonly labels: Readonly<Record<(typeof HANDLING.labels)[number], string>>;
+  readonly seconds: Series | undefined;
   started = 0;
   /** Number of responses by gRPC status code; 0 is success. */
   readonly handled: number[] = [];
@@ -18,11 +22,11 @@ export class CallCounts {
   sent = 0;
   sentBytes = 0;
 
-  constructor(kind: keyof typeof GO_TYPES, isTimed: boolean) {
-    this.goType = GO_TYPES[kind];
-    this.seconds = isTimed
-      ? new Histogram([0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10])
-      : undefined;
+  /** `path` is, for example, `/etcdserverpb.KV/Range`. Durations are only measured if `timings` is given. */
+  constructor(path: string, kind: keyof typeof GO_TYPES, timings: Metrics | undefined) {
+    const [, service = '', method = ''] = path.split('/');
+    this.labels = { grpc_service: service, grpc_method: method, grpc_type: GO_TYPES[kind] };
+    this.seconds = timings?.series(HANDLING, this.labels);
   }
 
   /** Number of calls in progress. */

@@ -1,7 +1,6 @@
-import { type Clock, must } from '@kubelab/component-base';
+import { type Clock, type Metrics, must } from '@kubelab/component-base';
 import type { GrpcServer, RpcHandler, ServiceDefinition, ServiceHandlers } from '@kubelab/rpc';
 import { CallCounts, counted } from './call-counts.ts';
-import type { Labels } from './metrics/family.ts';
 
 /** One RPC with the codecs of its messages. */
 export type Rpc = {
@@ -16,15 +15,15 @@ const PREFIX_BYTES = 5;
 /** All RPCs of a member by path (`/etcdserverpb.KV/Range`), with counters. They are served by the gRPC server and by HTTP. */
 export class RpcTable implements Pick<GrpcServer, 'addService'> {
   readonly counts = new Map<string, CallCounts>();
-  /** Whether durations are measured too (`--metrics=extensive`). */
-  readonly isTimed: boolean;
+  /** The registry for durations, which are only measured with `--metrics=extensive`. */
+  readonly #timings: Metrics | undefined;
   readonly #clock: Clock;
   readonly #rpcs = new Map<string, Rpc>();
   readonly #services: (readonly [ServiceDefinition, ServiceHandlers])[] = [];
 
-  constructor({ clock, isTimed }: { readonly clock: Clock; readonly isTimed: boolean }) {
+  constructor({ clock, timings }: { readonly clock: Clock; readonly timings: Metrics | undefined }) {
     this.#clock = clock;
-    this.isTimed = isTimed;
+    this.#timings = timings;
   }
 
   addService(definition: ServiceDefinition, handlers: ServiceHandlers): void {
@@ -33,7 +32,7 @@ export class RpcTable implements Pick<GrpcServer, 'addService'> {
     for (const kind of KINDS) {
       for (const [name, plain] of Object.entries(handlers[kind] ?? {})) {
         const method = must(definition[name], `RPC ${name}`);
-        const counts = new CallCounts(kind, this.isTimed);
+        const counts = new CallCounts(method.path, kind, this.#timings);
         this.counts.set(method.path, counts);
         const handler = counted(plain, counts, this.#clock);
         const encode = (response: unknown): Buffer => counts.sends(method.responseSerialize(response));
@@ -62,13 +61,5 @@ export class RpcTable implements Pick<GrpcServer, 'addService'> {
 
   get(path: string): Rpc | undefined {
     return this.#rpcs.get(path);
-  }
-
-  /** Yields each RPC's counters with its go-grpc-prometheus labels. */
-  *all(): Generator<{ readonly labels: Labels; readonly counts: CallCounts }> {
-    for (const [path, counts] of this.counts) {
-      const [, service = '', method = ''] = path.split('/');
-      yield { labels: { grpc_service: service, grpc_method: method, grpc_type: counts.goType }, counts };
-    }
   }
 }

@@ -6,8 +6,8 @@ import { checkHandlers, HealthCounts, healthHandler, probed } from './health.ts'
 import { logViewHandler } from './log-view.ts';
 import { type HttpHandler, onlyGet, plainText } from './message.ts';
 import { metricsHandler } from './metrics/handler.ts';
-import { serverFamilies } from './metrics/server-families.ts';
-import { storeFamilies } from './metrics/store-families.ts';
+import { collectCalls, collectHealth, collectServer } from './metrics/server-families.ts';
+import { collectStore } from './metrics/store-families.ts';
 import type { RpcTable } from './rpc-table.ts';
 
 export interface SiteOptions extends AccessOptions {
@@ -28,13 +28,16 @@ export interface Site {
 export function makeSite(member: Member, rpcs: RpcTable, options: SiteOptions): Site {
   const counts = new HealthCounts();
   const target = probed(member);
+  member.metrics.onScrape((scrape) => {
+    collectServer(scrape, member);
+    collectHealth(scrape, counts);
+    collectCalls(scrape, rpcs);
+    collectStore(scrape, member, rpcs);
+  });
   const probes: readonly (readonly [string, HttpHandler])[] = [
     ['/health', healthHandler(target, counts)],
     ...checkHandlers(target, counts),
-    [
-      '/metrics',
-      metricsHandler(() => [...serverFamilies(member, rpcs, counts), ...storeFamilies(member, rpcs)]),
-    ],
+    ['/metrics', metricsHandler(member.metrics)],
   ];
   const json = options.hasGateway ? gateway(rpcs, options) : undefined;
   const clients = new Map([

@@ -1,11 +1,29 @@
-import type { Surroundings } from '@kubelab/component-base';
+import {
+  exponentialBuckets,
+  histogram,
+  type Metrics,
+  type Series,
+  type Surroundings,
+} from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { Init } from '@kubelab/rpc';
 import type { TxnResponse } from '@kubelab/rpc/etcd';
-import { Histogram } from '../core/histogram.ts';
 import type { Applied } from '../core/state-machine.ts';
 import type { InternalRequest } from '../wire.ts';
 import type { Tuning } from './limits.ts';
+
+const LEASE_TTLS = histogram(
+  'etcd_debugging_lease_ttl_total',
+  'TTLs of granted leases, in seconds.',
+  [],
+  exponentialBuckets(1, 2, 24),
+);
+const WAL_SYNC = histogram(
+  'etcd_disk_wal_fsync_duration_seconds',
+  'Time to write a log record and sync it to disk.',
+  [],
+  exponentialBuckets(0.001, 2, 14),
+);
 
 type CountsOptions = Pick<Surroundings, 'clock' | 'log'>;
 
@@ -24,12 +42,12 @@ export class MemberCounts {
   slowApplies = 0;
   leasesGranted = 0;
   leasesRevoked = 0;
-  /** The TTLs of granted leases, in seconds. */
-  readonly leaseTtls = Histogram.exponential(1, 2, 24);
-  /** Seconds from the call of `append` until the record is durable. */
-  readonly walSync = Histogram.exponential(0.001, 2, 14);
+  readonly #leaseTtls: Series;
+  readonly #walSync: Series;
 
-  constructor(options: CountsOptions, { slowApplyMs }: Pick<Tuning, 'slowApplyMs'>) {
+  constructor(options: CountsOptions, { slowApplyMs }: Pick<Tuning, 'slowApplyMs'>, metrics: Metrics) {
+    this.#leaseTtls = metrics.series(LEASE_TTLS, {});
+    this.#walSync = metrics.series(WAL_SYNC, {});
     this.#options = options;
     this.#slowApplyMs = slowApplyMs;
   }
@@ -39,7 +57,7 @@ export class MemberCounts {
     const { clock } = this.#options;
     const startMs = clock.monotonic();
     const pending = write();
-    const done = (): void => this.walSync.observe((clock.monotonic() - startMs) / 1000);
+    const done = (): void => this.#walSync.observe((clock.monotonic() - startMs) / 1000);
     if (pending === undefined) done();
     else void pending.then(done, harmless('the caller gets the error'));
     return pending;
@@ -63,7 +81,7 @@ export class MemberCounts {
     else if (request.txn !== null) this.#txn(request.txn, response);
     else if (request.leaseGrant !== null) {
       this.leasesGranted++;
-      this.leaseTtls.observe(request.leaseGrant.TTL);
+      this.#leaseTtls.observe(request.leaseGrant.TTL);
     } else if (request.leaseRevoke !== null) this.leasesRevoked++;
   }
 

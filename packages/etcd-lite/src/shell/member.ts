@@ -1,4 +1,4 @@
-import { assert, type Random } from '@kubelab/component-base';
+import { assert, Metrics, type Random } from '@kubelab/component-base';
 import type { ClientTls, Init } from '@kubelab/rpc';
 import { type Entry, type Message, Raft, type SnapshotMetadata, type SoftState } from 'raft-consensus';
 import { AuthGate, type AuthOptions, authOptions } from '../auth/index.ts';
@@ -32,6 +32,7 @@ export interface MemberOptions extends StartUpOptions, MembershipManagerOptions 
   /** Default: simple tokens, as in etcd. */
   readonly auth?: AuthOptions;
   readonly random: Random;
+  readonly metrics?: Metrics;
   /** The connection to the other members; default: gRPC. */
   readonly makePeers?: (options: PeersOptions) => PeerTransport;
 }
@@ -40,6 +41,7 @@ export interface MemberOptions extends StartUpOptions, MembershipManagerOptions 
 export class Member {
   readonly options: MemberOptions;
   readonly tuning: Tuning;
+  readonly metrics: Metrics;
   readonly counts: MemberCounts;
   readonly machine: StateMachine;
   readonly watches: WatchHub;
@@ -68,7 +70,8 @@ export class Member {
   private constructor(options: MemberOptions, started: Started) {
     this.options = options;
     this.tuning = { ...DEFAULT_TUNING, ...options.tuning };
-    this.counts = new MemberCounts(options, this.tuning);
+    this.metrics = options.metrics ?? new Metrics();
+    this.counts = new MemberCounts(options, this.tuning, this.metrics);
     this.#wal = started.wal;
     this.#wal.onFull = (isFull) => this.#diskFull(isFull);
     this.#checkpointer = started.checkpointer;
@@ -310,6 +313,7 @@ export class Member {
       peers: this.clusterView.others(),
       clusterId: String(this.clusterView.clusterId),
       tls: peerTls,
+      metrics: this.metrics,
       log,
       clock,
       disk,

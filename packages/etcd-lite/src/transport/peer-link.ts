@@ -1,7 +1,13 @@
-import type { Clock, Logger, Timer } from '@kubelab/component-base';
+import {
+  type Clock,
+  exponentialBuckets,
+  histogram,
+  type Logger,
+  type Metrics,
+  type Timer,
+} from '@kubelab/component-base';
 import { type ClientTls, type Init, MessageStream } from '@kubelab/rpc';
 import type { CallStream, Channel } from '@kubelab/rpc/client';
-import { Histogram } from '../core/histogram.ts';
 import { peerService, raftMessagesCodec, type SnapshotChunk, type WireMessage } from '../wire.ts';
 import { DATA_LOST_TEXT, REMOVED_TEXT } from './caller.ts';
 import type { Incarnations, PeerQuestion } from './peer-types.ts';
@@ -13,6 +19,7 @@ export interface PeerLinkOptions {
   readonly tls: ClientTls | undefined;
   readonly log: Logger;
   readonly clock: Clock;
+  readonly metrics?: Metrics;
   /** Called when a stream breaks, which means that recently sent messages are probably lost. */
   readonly onUnreachable: (id: string) => void;
   /** Called when another member reports that this member was removed from the cluster. */
@@ -33,6 +40,13 @@ export type SnapshotStream = CallStream<Init<SnapshotChunk>, object>;
 export const RAFT_PATH = '/raft/stream';
 export const RAFT_PROTOCOL = 'kubelab-raft';
 
+const ROUND_TRIPS = histogram(
+  'etcd_network_peer_round_trip_time_seconds',
+  'Round-trip time of pings to a member.',
+  ['To'],
+  exponentialBuckets(0.0001, 2, 16),
+);
+
 export const KEEPALIVE_TIME_MS = 3000;
 const RECONNECT_MIN_MS = 50;
 const RECONNECT_MAX_MS = 500;
@@ -44,8 +58,6 @@ const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
  * stream stays open even if the peer's URLs change.
  */
 export class PeerLink {
-  /** Round-trip times of pings, in seconds. */
-  readonly roundTrips = Histogram.exponential(0.0001, 2, 16);
   readonly #to: string;
   readonly #options: PeerLinkOptions;
   #urls: readonly string[];
@@ -126,6 +138,7 @@ export class PeerLink {
 
   close(): void {
     this.#isClosed = true;
+    this.#options.metrics?.remove(ROUND_TRIPS, { To: this.#to });
     this.#retryTimer?.cancel();
     this.#stream?.cancel();
     this.#channel?.close();
@@ -155,7 +168,7 @@ export class PeerLink {
         this.#failureCount = 0;
         this.#activeSinceMs ??= this.#options.clock.monotonic();
       },
-      onRoundTrip: (ms) => this.roundTrips.observe(ms / 1000),
+      onRoundTrip: (ms) => this.#options.metrics?.observe(ROUND_TRIPS, { To: this.#to }, ms / 1000),
       onEnd: (err) => this.#broken(err),
     });
   }

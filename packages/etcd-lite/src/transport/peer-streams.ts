@@ -1,3 +1,4 @@
+import { counter, type Metrics } from '@kubelab/component-base';
 import { acceptMessages, type MessageSocket, RpcError, refuseUpgrade, type Upgrade } from '@kubelab/rpc';
 import { raftMessagesCodec } from '../wire.ts';
 import { callerOf, REMOVED_TEXT } from './caller.ts';
@@ -7,13 +8,18 @@ import type { PeerListener } from './peer-listener.ts';
 
 /** Size limit of a batch of messages. */
 const RECEIVE_BYTES_MAX = 64 * 1024 * 1024;
+const RECEIVED = counter('etcd_network_peer_received_bytes_total', 'Bytes of messages from a member.', [
+  'From',
+]);
 
 /** Accepts the other members' streams of Raft messages. Only the newest stream of each member is used. */
 export class PeerStreams {
   readonly #peerListener: PeerListener;
   readonly #streams = new Map<string, MessageSocket>();
+  readonly #metrics: Metrics | undefined;
 
-  constructor(peerListener: PeerListener) {
+  constructor(peerListener: PeerListener, metrics?: Metrics) {
+    this.#metrics = metrics;
     this.#peerListener = peerListener;
     void peerListener.member.then(({ onStreams }) => onStreams((raftId) => this.#forget(raftId)));
   }
@@ -43,12 +49,14 @@ export class PeerStreams {
     // Close the peer's existing stream. If two streams arrived out of order, the one that is closed here is actually the newer one. The
     // peer then reconnects.
     this.#forget(from);
+    const received = this.#metrics?.series(RECEIVED, { From: from });
     const stream = acceptMessages(upgrade, {
       protocol: RAFT_PROTOCOL,
       receiveBytesMax: RECEIVE_BYTES_MAX,
       idleTimeoutMs: 3 * KEEPALIVE_TIME_MS,
       onMessage: (bytes) => {
         if (options.isRemoved(from)) return this.#forget(from);
+        if (received !== undefined) received.value += bytes.length;
         const { messages } = raftMessagesCodec.decode(bytes);
         options.onMessages(messages.map(messageFromWire).filter((message) => message !== undefined));
       },

@@ -28,7 +28,7 @@ export interface PeersOptions extends PeerLinkOptions {
 export type PeerUrls = ReadonlyMap<string, readonly string[]>;
 
 /** Counters of the traffic to one other member. */
-export type PeerTraffic = Pick<PeerLink, 'sentBytes' | 'sendFailures' | 'roundTrips'>;
+export type PeerTraffic = Pick<PeerLink, 'sentBytes' | 'sendFailures'>;
 
 /** The connections to the other members. */
 export interface PeerTransport {

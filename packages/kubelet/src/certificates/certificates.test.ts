@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
 import { CertificateSigningRequest } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
-import { realClock, seededRandom, silentLogger } from '@kubelab/component-base';
-import { eventually } from '@kubelab/component-base/testing';
+import { Metrics, realClock, seededRandom, silentLogger } from '@kubelab/component-base';
+import { eventually, metricValue } from '@kubelab/component-base/testing';
 import { createAuthority } from '@kubelab/pki';
 import { signCertificateRequest } from '@kubelab/pki/certificate-request';
 import { type CertificateFile, readCertificateFile } from './certificate-file.ts';
@@ -33,7 +33,15 @@ suite('kubelet certificates', async () => {
     const wanted = { path, signerName: 'signer', usage: 'client auth', nodeName: 'n1' } as const;
     const issued: CertificateFile[] = [];
     const request = () => requestCertificate(client, wanted, { clock: realClock, signal: stopper.signal });
-    const options = { what: 'client', clock: realClock, log: silentLogger, random: seededRandom(1), request };
+    const metrics = new Metrics();
+    const options = {
+      what: 'client',
+      clock: realClock,
+      log: silentLogger,
+      random: seededRandom(1),
+      metrics,
+      request,
+    } as const;
     void rotate({ ...options, onRenewed: (one) => issued.push(one) }, undefined, stopper.signal);
     // Act as the signer, and issue certificates that expire almost immediately, so that the kubelet has to request the next one.
     await eventually('two certificates', async () => {
@@ -51,6 +59,8 @@ suite('kubelet certificates', async () => {
     const kept = await readCertificateFile(path);
     assert.match(kept?.subject ?? '', /O=system:nodes\nCN=system:node:n1/);
     assert.match(kept?.pem ?? '', /PRIVATE KEY/);
+    const ttl = await metricValue(metrics, 'kubelet_certificate_manager_client_ttl_seconds');
+    assert.ok(ttl !== undefined && ttl <= 1, String(ttl));
     assert.notEqual(issued[0]?.pem, issued[1]?.pem);
   });
 });

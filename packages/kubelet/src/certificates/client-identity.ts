@@ -23,16 +23,17 @@ interface Identity {
 
 /** Creates a client that uses the node's credentials and switches to the new certificate after each renewal. */
 export async function connectAsNode(context: Context, { certDir, nodeName }: NodeFacts): Promise<KubeClient> {
-  const { flags, clock, log, random, signal } = context;
+  const { flags, clock, log, random, metrics, signal } = context;
   const path = join(certDir, 'kubelet-client-current.pem');
   const wanted: WantedCertificate = { path, signerName: CLIENT_SIGNER, usage: 'client auth', nodeName };
   const { config, certificate } = await clientIdentity(context, wanted);
-  const connect = (to: ClientConfig) => createClient({ ...to, spreads: true }, { clock, log, random });
+  const connect = (to: ClientConfig) =>
+    createClient({ ...to, spreads: true }, { clock, log, random, metrics });
   const client = renewingClient(connect(config));
   if (flags['rotate-certificates'] && certificate !== undefined) {
     const request = () => requestCertificate(client, wanted, { clock, signal });
     const onRenewed = (renewed: CertificateFile) => client.replace(connect(withCertificate(config, renewed)));
-    void rotate({ what: 'client', clock, log, random, request, onRenewed }, certificate, signal);
+    void rotate({ what: 'client', clock, log, random, metrics, request, onRenewed }, certificate, signal);
   }
   return client;
 }

@@ -1,13 +1,33 @@
-import { errorMessage, TIMER_MS_MAX } from '@kubelab/component-base';
+import { counter, errorMessage, gauge, TIMER_MS_MAX } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
 import type { CertificateFile } from './certificate-file.ts';
 
-export interface RotationOptions extends Pick<KubeletContext, 'clock' | 'log' | 'random'> {
-  readonly what: string;
+export interface RotationOptions extends Pick<KubeletContext, 'clock' | 'log' | 'random' | 'metrics'> {
+  readonly what: keyof typeof METRICS;
   request(): Promise<CertificateFile>;
   onRenewed(certificate: CertificateFile): void;
 }
+
+const METRICS = {
+  client: {
+    ttl: gauge(
+      'kubelet_certificate_manager_client_ttl_seconds',
+      'Time until the client certificate expires.',
+    ),
+    errors: counter(
+      'kubelet_certificate_manager_client_expiration_renew_errors',
+      'Failed renewals of the client certificate.',
+    ),
+  },
+  serving: {
+    ttl: gauge(
+      'kubelet_certificate_manager_server_ttl_seconds',
+      'Time until the serving certificate expires.',
+    ),
+    errors: counter('kubelet_server_expiration_renew_errors', 'Failed renewals of the serving certificate.'),
+  },
+};
 
 const RETRY_MS_MIN = 2000;
 const RETRY_MS_MAX = 10 * 60_000;
@@ -18,8 +38,13 @@ export async function rotate(
   first: CertificateFile | undefined,
   signal: AbortSignal,
 ): Promise<void> {
-  const { what, clock, log, random } = options;
+  const { what, clock, log, random, metrics } = options;
   let current = first;
+  const errors = metrics.series(METRICS[what].errors, {});
+  metrics.onScrape((scrape) => {
+    if (current !== undefined)
+      scrape.set(METRICS[what].ttl, {}, Math.trunc((current.notAfterMs - clock.now()) / 1000));
+  });
   let retryMs = RETRY_MS_MIN;
   while (!signal.aborted) {
     const dueMs =
@@ -32,6 +57,7 @@ export async function rotate(
       options.onRenewed(current);
     } catch (error) {
       if (signal.aborted) return;
+      errors.value++;
       log.warn('failed to obtain a certificate', { what, err: errorMessage(error) });
       await clock.sleep(retryMs, signal).catch(harmless('only an abort interrupts the sleep'));
       retryMs = Math.min(retryMs * 2, RETRY_MS_MAX);

@@ -10,14 +10,14 @@ export const SERVING_SIGNER = 'kubernetes.io/kubelet-serving';
 const NODE_POLL_MS = 250;
 
 export interface ServingOptions
-  extends Pick<KubeletContext, 'nodeName' | 'client' | 'clock' | 'log' | 'random'> {
+  extends Pick<KubeletContext, 'nodeName' | 'client' | 'clock' | 'log' | 'random' | 'metrics'> {
   readonly path: string;
   readonly signal: AbortSignal;
 }
 
 /** Resolves once the kubelet's port has a certificate from the cluster, which is then renewed regularly. */
 export async function servingCertificate(options: ServingOptions): Promise<void> {
-  const { path, nodeName, client, clock, log, random, signal } = options;
+  const { path, nodeName, client, clock, log, random, metrics, signal } = options;
   const first = await readCertificateFile(path);
   const isGood = first !== undefined && first.notAfterMs > clock.now();
   await new Promise<void>((resolve) => {
@@ -26,7 +26,15 @@ export async function servingCertificate(options: ServingOptions): Promise<void>
       const wanted = { path, signerName: SERVING_SIGNER, usage: 'server auth', nodeName, ...names } as const;
       return requestCertificate(client, wanted, { clock, signal });
     };
-    const renewal = { what: 'serving', clock, log, random, request, onRenewed: () => resolve() };
+    const renewal = {
+      what: 'serving',
+      clock,
+      log,
+      random,
+      metrics,
+      request,
+      onRenewed: () => resolve(),
+    } as const;
     void rotate(renewal, isGood ? first : undefined, signal);
     if (isGood) resolve();
   });

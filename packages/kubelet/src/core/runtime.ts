@@ -411,6 +411,9 @@ export interface ContainerStats {
   readonly memoryBytes: number;
   readonly workingSetBytes: number;
   readonly processCount?: number;
+  readonly oomKills?: number;
+  /** The throttling of the pod's cgroup, if the container is in one. */
+  readonly podThrottling?: Pick<ContainerStats, 'periods' | 'throttledPeriods' | 'throttledNanoseconds'>;
   readonly rssBytes: number;
   readonly cacheBytes: number;
   readonly pageFaults: number;

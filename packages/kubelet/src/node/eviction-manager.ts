@@ -5,7 +5,7 @@
  * A new pod that is rejected while the node is short of these resources also gets the reason `Evicted`: `pods/admit-pod.ts`.
  * Evictions by other components, such as for taints and preemption, are listed in `core/why/eviction.ts` of `inspect`.
  */
-import { logFailure } from '@kubelab/component-base';
+import { counter, logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import {
   evictionMessage,
@@ -28,6 +28,10 @@ import type { GarbageCollector } from './garbage-collector.ts';
 import type { NodeReporter } from './node-reporter.ts';
 import { nodeSignals } from './node-signals.ts';
 import { localUsage, podUsage } from './pod-usage.ts';
+
+const EVICTIONS = counter('kubelet_evictions', 'Pods that were evicted because of node pressure.', [
+  'eviction_signal',
+]);
 
 export interface EvictionManagerOptions extends KubeletContext {
   readonly reporter: NodeReporter;
@@ -142,6 +146,7 @@ export class EvictionManager {
     const asked = victim.spec.terminationGracePeriodSeconds ?? softGraceSeconds;
     const graceSeconds = graceMs === 0 ? HARD_GRACE_SECONDS : Math.min(softGraceSeconds, asked);
     const message = evictionMessage(victim, met, usageOf(victim));
+    this.#options.metrics.add(EVICTIONS, { eviction_signal: signal });
     this.#options.workers.evict(victim, { reason: 'Evicted', message, isDisruption: true }, graceSeconds);
   }
 

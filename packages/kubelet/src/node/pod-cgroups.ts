@@ -2,7 +2,7 @@ import { podQosClass } from '@kubelab/api';
 import { existsSync, writeFileSync } from 'node:fs';
 import { mkdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { errorMessage, type Logger } from '@kubelab/component-base';
+import { DEFAULT_BUCKETS, errorMessage, histogram, type Logger } from '@kubelab/component-base';
 import { harmless, hasCode } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
 import {
@@ -29,8 +29,16 @@ export interface PodCgroupsOptions {
   readonly pods: () => readonly PodObject[];
   /** The mount point of the cgroup file system. */
   readonly mount?: string;
+  /** Starts to time an operation, and returns a function that records its end. */
+  readonly time?: (operation: 'create' | 'update' | 'destroy') => () => void;
 }
 
+const DURATION = histogram(
+  'kubelet_cgroup_manager_duration_seconds',
+  'Time to create, update or destroy a cgroup.',
+  ['operation_type'],
+  DEFAULT_BUCKETS,
+);
 const POD_UID = /^pod(.+)$/;
 
 function controllersOf({ missingControllers = [] }: NodeSize): string[] {
@@ -38,10 +46,15 @@ function controllersOf({ missingControllers = [] }: NodeSize): string[] {
 }
 
 /** Creates the manager of the pod cgroups, or returns undefined if this node does not use pod cgroups. */
-export function podCgroups({ facts, log, workers }: KubeletContext): PodCgroups | undefined {
+export function podCgroups({ clock, facts, log, metrics, workers }: KubeletContext): PodCgroups | undefined {
   const { cgroupRoot: root, size, unreserved: allocatable } = facts;
   if (root === undefined || controllersOf(size).length === 0) return undefined;
-  return new PodCgroups({ root, log, size, allocatable, pods: () => workers.admitted() });
+  const time = (operation: string) => {
+    const startMs = clock.monotonic();
+    return () =>
+      metrics.observe(DURATION, { operation_type: operation }, (clock.monotonic() - startMs) / 1000);
+  };
+  return new PodCgroups({ root, log, size, allocatable, time, pods: () => workers.admitted() });
 }
 
 /** Manages the parent cgroups of containers: `kubepods`, the QoS cgroups, and one cgroup per pod. */
@@ -86,7 +99,7 @@ export class PodCgroups {
     try {
       if (this.#isUnified) await this.#delegate(cgroup);
       await this.#weighClasses();
-      await this.#write(cgroup, podCgroupSettings(pod, this.#options.size));
+      await this.#write(cgroup, podCgroupSettings(pod, this.#options.size), 'create');
       return cgroup;
     } catch (error) {
       this.#options.log.warn('pod-level limits are not enforced', {
@@ -136,6 +149,7 @@ export class PodCgroups {
   async remove(podUid: string): Promise<void> {
     const cgroup = this.#find(podUid);
     if (cgroup === undefined) return;
+    const done = this.#options.time?.('destroy');
     const hierarchies = this.#isUnified ? [''] : await namesIn(this.#mount);
     await Promise.all(
       hierarchies.map((hierarchy) =>
@@ -146,6 +160,7 @@ export class PodCgroups {
         }),
       ),
     );
+    done?.();
   }
 
   /** Returns the UIDs of the pods that have a cgroup. */
@@ -173,7 +188,12 @@ export class PodCgroups {
     this.#burstableShares = burstable.cpuShares;
   }
 
-  async #write(cgroup: string, settings: CgroupSettings): Promise<void> {
+  async #write(
+    cgroup: string,
+    settings: CgroupSettings,
+    operation: 'create' | 'update' = 'update',
+  ): Promise<void> {
+    const done = this.#options.time?.(operation);
     const files = cgroupFiles(settings, cgroup, this.#isUnified ? 2 : 1).filter(([file]) =>
       this.#controllers.some((name) => basename(file).startsWith(name)),
     );
@@ -186,6 +206,7 @@ export class PodCgroups {
         else await writeFile(join(this.#mount, file), value);
       }
     }
+    done?.();
   }
 
   /**

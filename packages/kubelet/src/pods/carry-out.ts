@@ -1,6 +1,6 @@
 import { traced } from '@kubelab/client';
 import { lacksCniPlugin } from '@kubelab/api';
-import { errorMessage } from '@kubelab/component-base';
+import { counter, errorMessage } from '@kubelab/component-base';
 import { goDuration } from '../core/backoff.ts';
 import type { WaitingReason } from '../core/container-status.ts';
 import type { KillAction, PodPlan, StartAction } from '../core/plan-pod.ts';
@@ -37,6 +37,15 @@ const SLOW_IMAGE_MS = 500;
  */
 const RESTART_ALL_PAUSE_MS = 1000;
 
+const USER_NAMESPACED = counter(
+  'kubelet_started_user_namespaced_pods_total',
+  'Attempts to start a pod with a user namespace.',
+);
+const USER_NAMESPACED_ERRORS = counter(
+  'kubelet_started_user_namespaced_pods_errors_total',
+  'Failed attempts to start a pod with a user namespace.',
+);
+
 export interface Worker {
   readonly deps: PodDeps;
   readonly view: PodView;
@@ -59,13 +68,13 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
   const stopped = plan.kill.length > 0 ? await view.readRuntimeAgain() : before;
 
   const metrics =
-    plan.newSandbox !== undefined && view.pod.spec.hostUsers === false ? deps.userNamespaces : undefined;
-  metrics?.started.add();
+    plan.newSandbox !== undefined && view.pod.spec.hostUsers === false ? deps.metrics : undefined;
+  metrics?.add(USER_NAMESPACED, {});
   let runtime = await sandboxFor(worker, plan, stopped).catch((error: unknown) =>
     sandboxFailed(worker, error),
   );
   if (runtime === undefined) {
-    metrics?.failed.add();
+    metrics?.add(USER_NAMESPACED_ERRORS, {});
     return false;
   }
   view.remember(runtime);
@@ -84,7 +93,7 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
     runtime = { ...runtime, containers: [record, ...runtime.containers] };
     view.remember(runtime);
   }
-  if (startedCount < plan.start.length && !view.isEnding) metrics?.failed.add();
+  if (startedCount < plan.start.length && !view.isEnding) metrics?.add(USER_NAMESPACED_ERRORS, {});
   await view.readMessages(runtime); // a short job may have exited already
   return startedCount + plan.kill.length > 0;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { silentLogger } from '@kubelab/component-base';
+import { Metrics, silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
 import { runPleg } from './pleg.ts';
@@ -32,6 +32,7 @@ test('PLEG reports each container runtime outage and recovery once, and treats a
   const stop = new AbortController();
   const running = runPleg(
     {
+      metrics: new Metrics(),
       runtime,
       clock,
       log: silentLogger,

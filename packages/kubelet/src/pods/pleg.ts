@@ -1,10 +1,10 @@
-import { logFailure } from '@kubelab/component-base';
+import { DEFAULT_BUCKETS, histogram, logFailure } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
 import type { EngineFeatures, PodListing, RuntimeEvent, StateEntry } from '../core/runtime.ts';
 import { NO_FEATURES } from '../core/security-modules.ts';
 
-export interface PlegOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
+export interface PlegOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log' | 'metrics'> {
   /** The interval at which all pods are relisted from the runtime, in case an event was lost. */
   readonly relistMs: number;
   /** Called when the runtime becomes available. `listing` contains all of this node's pods in the runtime. */
@@ -13,6 +13,19 @@ export interface PlegOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 
   readonly onEvent: (event: RuntimeEvent) => void;
   readonly onStates: (states: readonly StateEntry[]) => void;
 }
+
+const RELIST = histogram(
+  'kubelet_pleg_relist_duration_seconds',
+  'Time to list the states of all containers.',
+  [],
+  DEFAULT_BUCKETS,
+);
+const INTERVAL = histogram(
+  'kubelet_pleg_relist_interval_seconds',
+  'Time between the starts of two such listings.',
+  [],
+  DEFAULT_BUCKETS,
+);
 
 /** The runtime is treated as unavailable if it takes longer than this to respond. */
 const ANSWER_MS_MAX = 30_000;
@@ -60,9 +73,17 @@ export async function runPleg(options: PlegOptions, signal: AbortSignal): Promis
 async function relistUntil(options: PlegOptions, ended: Promise<void>, signal: AbortSignal): Promise<void> {
   const stop = new AbortController();
   const relist = async () => {
-    for (;;) {
-      await options.clock.sleep(options.relistMs, AbortSignal.any([stop.signal, signal]));
-      options.onStates(await answer(options, options.runtime.listStates()));
+    const { clock, metrics } = options;
+    for (let lastMs = clock.monotonic(); ; ) {
+      await clock.sleep(options.relistMs, AbortSignal.any([stop.signal, signal]));
+      const startMs = clock.monotonic();
+      metrics.observe(INTERVAL, {}, (startMs - lastMs) / 1000);
+      lastMs = startMs;
+      try {
+        options.onStates(await answer(options, options.runtime.listStates()));
+      } finally {
+        metrics.observe(RELIST, {}, (clock.monotonic() - startMs) / 1000);
+      }
     }
   };
   const relisting = relist();

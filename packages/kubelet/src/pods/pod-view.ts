@@ -1,5 +1,6 @@
 import { isPodTerminal, podQosClass } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { histogram } from '@kubelab/component-base';
 import type { Refusal } from '../core/admission.ts';
 import type { WaitingReason } from '../core/container-status.ts';
 import { hostPortsOf } from '../core/node-network.ts';
@@ -18,6 +19,16 @@ import { handlerFeatures } from '../core/runtime-features.ts';
 import { noRuntime, type PodObject, type PodRuntime, type PodStatus } from '../core/types.ts';
 import { type PodDeps, runtimeFeatures } from './deps.ts';
 import { readTerminationMessages } from './termination-messages.ts';
+
+const START_DURATION = histogram(
+  'kubelet_pod_start_duration_seconds',
+  'Time from when the kubelet first saw a pod until it was Running.',
+  [],
+  [
+    0.5, 1, 2, 3, 4, 5, 6, 8, 10, 20, 30, 45, 60, 120, 180, 240, 300, 360, 480, 600, 900, 1200, 1800, 2700,
+    3600,
+  ],
+);
 
 type Observed = Omit<PodStatusInput, 'previous' | 'nowMs' | 'qosClass'>;
 
@@ -59,6 +70,8 @@ export class PodView {
   #lastObserved: Observed | undefined;
   readonly #deps: PodDeps;
   readonly #terminationMessages = new Map<string, string>();
+  /** When the kubelet first saw the pod. Undefined once the pod has left the phase Pending. */
+  #pendingSinceMs: number | undefined;
 
   constructor(deps: PodDeps, pod: PodObject, runtime: PodRuntime) {
     this.#deps = deps;
@@ -68,6 +81,7 @@ export class PodView {
     this.appliedPod = this.pod;
     this.applied = new Map(this.#allocation);
     this.runtime = runtime;
+    if ((pod.status?.phase ?? 'Pending') === 'Pending') this.#pendingSinceMs = deps.clock.monotonic();
   }
 
   /** Stores the latest Pod object received from the API server. */
@@ -194,13 +208,16 @@ export class PodView {
   }
 
   #report(observed: Observed): void {
-    const { clock, network, parts, statuses } = this.#deps;
+    const { clock, metrics, network, parts, statuses } = this.#deps;
     const previous = this.previous();
     const qosClass = previous?.qosClass ?? podQosClass(this.pod);
     const status = podStatus({ ...observed, previous, qosClass, nowMs: clock.now() });
     this.#lastObserved = observed;
     this.#status = parts.reduce((sofar, part) => part.completeStatus?.(sofar, this.pod) ?? sofar, status);
     statuses.set(this.pod, this.#status);
+    if (this.#pendingSinceMs !== undefined && status.phase === 'Running')
+      metrics.observe(START_DURATION, {}, (clock.monotonic() - this.#pendingSinceMs) / 1000);
+    if (status.phase !== 'Pending') this.#pendingSinceMs = undefined;
     // Update the host port rules, which may not include the pod's address yet.
     if (hostPortsOf(this.pod, '0.0.0.0').length > 0) network.kick();
   }

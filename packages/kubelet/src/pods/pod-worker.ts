@@ -1,7 +1,7 @@
 import { ignoring, isPodTerminal, Pod } from '@kubelab/api';
 import { ENDED_BY_RESET } from '@kubelab/api/reset';
 import { currentCauses, Origin, resourcePath } from '@kubelab/client';
-import { logFailure, type Logger } from '@kubelab/component-base';
+import { DEFAULT_BUCKETS, histogram, logFailure, type Logger } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { Refusal } from '../core/admission.ts';
 import { planPod, type PodPlan } from '../core/plan-pod.ts';
@@ -28,6 +28,12 @@ const PASS = 'pass';
  * read.
  */
 const RUNS_KEPT = 2;
+const PASS_DURATION = histogram(
+  'kubelet_pod_worker_duration_seconds',
+  'Duration of one sync of a pod.',
+  ['operation_type'],
+  DEFAULT_BUCKETS,
+);
 
 /**
  * Brings one pod (one uid) to its desired state, in passes of four steps: observe, plan, report, act.
@@ -53,6 +59,8 @@ export class PodWorker implements WorkerHandle {
   #plan: PodPlan | undefined;
   #evictionGraceSeconds: number | undefined;
   #isReleased = false;
+  /** Why the next pass runs, for metrics: the pod is new, has changed in the API, or neither. */
+  #operation: 'create' | 'update' | 'sync' = 'create';
   #stop: StopInProgress | undefined;
 
   constructor(deps: PodDeps, pod: PodObject, runtime: PodRuntime, onGone: () => void) {
@@ -104,6 +112,7 @@ export class PodWorker implements WorkerHandle {
       this.#origin.follow(currentCauses());
     if (isRolledBack(this.pod, pod)) this.#deps.statuses.rewrite(this.uid);
     this.#view.take(pod);
+    if (this.#operation === 'sync') this.#operation = 'update';
     if (pod.metadata.deletionTimestamp !== undefined) {
       this.#view.end('deleting');
       this.#hurry(
@@ -184,7 +193,7 @@ export class PodWorker implements WorkerHandle {
     try {
       while (this.#loop === 'due') {
         this.#loop = 'passing';
-        await this.#pass();
+        await this.#timedPass();
         this.#waker.succeeded(PASS);
       }
     } catch (error) {
@@ -196,6 +205,17 @@ export class PodWorker implements WorkerHandle {
       }
     }
     if (this.#loop !== 'stopped') this.#loop = 'idle';
+  }
+
+  async #timedPass(): Promise<void> {
+    const { clock, metrics } = this.#deps;
+    const [labels, startMs] = [{ operation_type: this.#operation }, clock.monotonic()];
+    this.#operation = 'sync';
+    try {
+      await this.#pass();
+    } finally {
+      metrics.observe(PASS_DURATION, labels, (clock.monotonic() - startMs) / 1000);
+    }
   }
 
   async #pass(): Promise<void> {
@@ -376,9 +396,10 @@ export class PodWorker implements WorkerHandle {
   }
 
   #forget(): void {
-    const { backoff, images, statuses, tokens } = this.#deps;
+    const { backoff, images, prober, statuses, tokens } = this.#deps;
     this.stop();
     backoff.forget(`${this.uid}/`);
+    prober.forget(this.uid);
     images.forget(this.uid);
     tokens.forget(this.uid);
     statuses.forget(this.uid);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { silentLogger } from '@kubelab/component-base';
+import { Metrics, silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import type { ContainerRecord, ExecResult } from '../core/runtime.ts';
 import type { ContainerSpec, PodObject } from '../core/types.ts';
@@ -41,6 +41,7 @@ function setUp(container: Omit<ContainerSpec, 'name'>, wasReady = false) {
   const events: string[] = [];
   let changes = 0;
   const prober = new Prober({
+    metrics: new Metrics(),
     runtime,
     clock,
     log: silentLogger,

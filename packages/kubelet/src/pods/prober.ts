@@ -1,5 +1,5 @@
 import { Origin } from '@kubelab/client';
-import { logFailure, Tally, type Timer } from '@kubelab/component-base';
+import { counter, logFailure, type Timer } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import type { ProbeResults } from '../core/plan-pod.ts';
 import type { PodWorkers } from '../core/pod-workers.ts';
@@ -66,7 +66,14 @@ interface ProbedPod {
   readonly containers: Set<Probed>;
 }
 
-export interface ProberOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log' | 'event'> {
+const PROBES = counter(
+  'prober_probe_total',
+  'Liveness, readiness and startup probes by result. Served at `/metrics/probes`.',
+  ['container', 'namespace', 'pod', 'pod_uid', 'probe_type', 'result'],
+);
+
+export interface ProberOptions
+  extends Pick<KubeletContext, 'runtime' | 'clock' | 'log' | 'event' | 'metrics'> {
   readonly hostIp: string;
   /** Used to trigger another pass for a pod when one of its probe results changes. */
   readonly workers: Pick<PodWorkers, 'onProbeResult'>;
@@ -84,10 +91,6 @@ export class Prober implements ProbeResults {
   readonly #options: ProberOptions;
   readonly #probed = new Map<string, Probed>();
   readonly #pods = new Map<string, ProbedPod>();
-  readonly outcomes = new Tally(
-    'prober_probe_total',
-    'Cumulative number of a liveness, readiness or startup probe for a container by result.',
-  );
 
   constructor(options: ProberOptions) {
     this.#options = options;
@@ -145,6 +148,12 @@ export class Prober implements ProbeResults {
   stopPod(uid: string): void {
     for (const probed of this.#containersOf(uid)) this.#stop(probed);
     this.#pods.delete(uid);
+  }
+
+  /** Stops the probes of a deleted pod, and removes their metrics. */
+  forget(uid: string): void {
+    this.stopPod(uid);
+    this.#options.metrics.findPage('probes')?.remove(PROBES, { pod_uid: uid });
   }
 
   #containersOf(uid: string): Iterable<Probed> {
@@ -258,7 +267,7 @@ export class Prober implements ProbeResults {
     if (!ok) warn('Unhealthy', 'failed');
     const { name, namespace = '', uid } = pod.metadata;
     if (!ok) this.#options.log.debug('probe failed', { pod: name, container: container.name, kind });
-    this.outcomes.add({
+    this.#options.metrics.page('probes').add(PROBES, {
       container: container.name,
       namespace,
       pod: name,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Pod } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
-import { silentLogger } from '@kubelab/component-base';
+import { Metrics, silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { StatusWriter } from './status-writer.ts';
 
@@ -11,7 +11,7 @@ function setUp() {
   const client = new FakeKubeClient({ clock });
   const [pod] = client.seed(Pod, { metadata: { name: 'p', namespace: 'default' }, spec: { containers: [] } });
   assert.ok(pod !== undefined);
-  const writer = new StatusWriter({ client, clock, log: silentLogger });
+  const writer = new StatusWriter({ client, clock, log: silentLogger, metrics: new Metrics() });
   const status = () => client.find(Pod, 'default/p')?.status;
   return { clock, client, pod, writer, status };
 }

@@ -1,5 +1,5 @@
 import { getCondition, isStatus, Pod, semanticEqual } from '@kubelab/api';
-import { logFailure, Tally } from '@kubelab/component-base';
+import { counter, logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import { isOwnCondition, mergeConditions } from '../core/pod-conditions.ts';
 import { versionOf } from '../core/pod-version.ts';
@@ -19,8 +19,13 @@ interface Pending {
   running: Promise<void>;
 }
 
-type WriterDeps = Pick<KubeletContext, 'client' | 'clock' | 'log'>;
+type WriterDeps = Pick<KubeletContext, 'client' | 'clock' | 'log' | 'metrics'>;
 
+const TERMINATED = counter('kubelet_terminated_containers_total', 'Containers that have terminated.', [
+  'container_type',
+  'exit_code',
+  'reason',
+]);
 const RETRY_MS = 1_000;
 /** Fields that may be missing in a later status, and have to be set to null in a merge patch. */
 const CLEARABLE = [
@@ -41,10 +46,6 @@ const CLEARABLE = [
  *   STATUS-5  other components' conditions stay as they are in the API, including those that the kubelet has not seen yet
  */
 export class StatusWriter {
-  readonly terminations = new Tally(
-    'kubelet_terminated_containers_total',
-    'Containers that have terminated.',
-  );
   readonly #deps: WriterDeps;
   readonly #target: (pod: PodObject) => PodObject | undefined;
   readonly #pending = new Map<string, Pending>();
@@ -53,13 +54,14 @@ export class StatusWriter {
   /** `target` returns the API object to which a pod's status is written, or undefined if there is none. */
   constructor(deps: WriterDeps, target: (pod: PodObject) => PodObject | undefined = (pod) => pod) {
     this.#deps = deps;
+    deps.metrics.declare(TERMINATED);
     this.#target = target;
   }
 
   set(pod: PodObject, status: PodStatus): void {
     const { uid } = pod.metadata;
     const exits = newTerminations(this.#pending.get(uid)?.status ?? pod.status, status);
-    for (const labels of exits) this.terminations.add(labels);
+    for (const labels of exits) this.#deps.metrics.add(TERMINATED, labels);
     const entry: Pending = this.#pending.get(uid) ?? {
       pod,
       status,

@@ -1,6 +1,5 @@
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { Tally } from '@kubelab/component-base';
 import type { IdRange } from '../core/runtime.ts';
 import { textOrEmpty } from '../files.ts';
 import { mappedIds } from '../machine/user-namespace.ts';
@@ -16,14 +15,6 @@ const DEFAULT_POOL: IdRange = { first: IDS_PER_POD, count: 2 ** 32 - 2 * IDS_PER
  *   USERNS-1  a pod keeps its range, and no other pod on the node has it, even across kubelet restarts
  */
 export class UserNamespaces {
-  readonly started = new Tally(
-    'kubelet_started_user_namespaced_pods_total',
-    'Number of attempts to start a pod with a user namespace',
-  );
-  readonly failed = new Tally(
-    'kubelet_started_user_namespaced_pods_errors_total',
-    'Number of failed attempts to start a pod with a user namespace',
-  );
   readonly #podsDir: string;
   readonly #read: typeof textOrEmpty;
 

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ComponentContext, Tally } from '@kubelab/component-base';
+import type { ComponentContext } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { servingCertificate } from '../certificates/serving.ts';
 import { kubeletConfiguration } from '../config-file.ts';
@@ -17,35 +17,26 @@ const JOURNAL_SOCKET = '/run/systemd/journal/socket';
 /** Starts the kubelet's HTTPS server. If no serving certificate is configured, the server starts once the cluster has issued one. */
 export async function servePort(
   context: ComponentContext<typeof kubeletFlags> & KubeletOptions,
-  { pods, probes, terminations, userNamespaceCounters, volumes }: Kubelet,
+  { pods, volumes }: Kubelet,
 ): Promise<void> {
   const { clock, facts, fatal, flags, log, onStop, signal } = context;
   const { nodeName, size } = facts;
-  const requests = new Tally(
-    'kubelet_http_requests_total',
-    'Number of the http requests received since the server started',
-  );
   const metrics = new MetricsEndpoints({
     ...context,
     nodeName,
     rootDir: flags['root-dir'],
     machine: { cpu: size.cpuMillis / 1000, memoryBytes: size.memoryBytes },
     startedAtMs: clock.now(),
-    probes,
-    terminations,
-    userNamespaceCounters,
-    requests,
-    features: new FeatureGates(flags['feature-gates']),
     pods: () => pods.pods(),
     volumeUsage: (pod) => volumes.usage(pod),
   });
+  context.metrics.onScrape(new FeatureGates(flags['feature-gates']).collect);
   void metrics.run(signal);
   const issued = join(facts.certDir, 'kubelet-server-current.pem');
   const serve = async () => {
     const server = await startServer({
       ...context,
       metrics,
-      requests,
       checks: { log: () => log.isDropping?.() !== true, syncloop: () => pods.isRuntimeUp },
       configuration: kubeletConfiguration(flags, facts.quantities.capacity),
       // A hollow node has no journal of its own, and must not serve that of the machine.

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { connect } from 'node:tls';
 import { FakeKubeClient } from '@kubelab/client/testing';
-import { realClock, silentLogger, Tally } from '@kubelab/component-base';
+import { Metrics, realClock, silentLogger } from '@kubelab/component-base';
 import { connectChannels } from '@kubelab/streams';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
 import type { ContainerConfig, StreamIo } from '../core/runtime.ts';
@@ -109,7 +109,6 @@ describe('the kubelet’s port', () => {
       tty: false,
     } as ContainerConfig;
     await runtime.startContainer(await runtime.createContainer(sandbox.id, config));
-    const requests = new Tally('kubelet_http_requests_total', 'Requests');
     const metrics = new MetricsEndpoints({
       runtime,
       log: silentLogger,
@@ -118,15 +117,12 @@ describe('the kubelet’s port', () => {
       rootDir: folder,
       machine: { cpu: 4, memoryBytes: 2 ** 32 },
       startedAtMs: 0,
-      probes: new Tally('prober_probe_total', 'Probes'),
-      terminations: new Tally('kubelet_terminated_containers_total', 'Terminations'),
-      requests,
+      metrics: new Metrics(),
       volumeUsage: async () => [],
       pods: () => [pod],
     });
     server = await startServer({
       metrics,
-      requests,
       checks: { syncloop: () => isSyncing },
       configuration: { maxPods: 20 },
       nodeLogs: { folder: join(folder, 'log'), removedPods: join(folder, 'log/removed-pods') },
@@ -253,7 +249,6 @@ describe('the kubelet’s port', () => {
     isSyncing = true;
     const { body } = await get('/metrics/slis', apiServer);
     assert.match(body, /^kubernetes_healthcheck\{name="syncloop",type="healthz"\} 0$/m);
-    assert.match((await get('/metrics', apiServer)).body, /^# TYPE kubelet_terminated_containers_total /m);
   });
 
   test('the kubelet serves its configuration at /configz and its running pods at /runningpods', async () => {
@@ -309,6 +304,8 @@ describe('the kubelet’s port', () => {
     assert.match(cadvisor.body, /^machine_cpu_cores 4$/m);
     assert.match((await page('/metrics')).body, /^kubelet_node_name\{node="node-1"\} 1$/m);
     assert.match((await page('/metrics')).body, /^kubelet_http_requests_total\{.*path="metrics".*\} \d+$/m);
+    await page('/made-up');
+    assert.match((await page('/metrics')).body, /^kubelet_http_requests_total\{.*path="other".*\} \d+$/m);
     assert.equal((await page('/metrics/probes')).code, 200);
     assert.equal((await page('/metrics/none')).code, 404);
     const { node, pods } = JSON.parse((await page('/stats/summary')).body);

@@ -8,9 +8,7 @@ import {
   listen,
   logFailure,
   METRICS_CONTENT_TYPE,
-  metricsText,
   runHealthChecks,
-  type Tally,
 } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, IDLE_CONNECTION, rejectMalformedRequest } from '@kubelab/component-base/http';
 import { acceptPortForward, refuseUpgrade } from '@kubelab/streams';
@@ -34,7 +32,6 @@ export interface KubeletServerOptions extends Pick<KubeletContext, 'runtime' | '
   readonly keyFile: string;
   readonly metrics: MetricsEndpoints;
   readonly nodeLogs: NodeLogPlaces;
-  readonly requests: Tally;
   /** Shown as `/configz`. */
   readonly configuration: Readonly<Record<string, unknown>>;
   /** The health checks that `/healthz` runs. */
@@ -106,7 +103,7 @@ async function serve(options: Endpoints, request: IncomingMessage, response: Ser
   try {
     const url = URL.parse(request.url ?? '/', 'https://kubelet');
     if (url === null) throw new HttpError(400, '400 Bad Request');
-    countRequest(options.requests, request.method, url.pathname);
+    options.metrics.countRequest(request.method, url.pathname);
     await options.authorizer.authorize(request);
     await route(options, url, response);
   } catch (error) {
@@ -115,17 +112,6 @@ async function serve(options: Endpoints, request: IncomingMessage, response: Ser
     if (response.headersSent) response.destroy();
     else sendText(response, code, errorMessage(error));
   }
-}
-
-function countRequest(requests: Tally, method = 'GET', path = '/'): void {
-  const [, first = ''] = path.split('/');
-  const isLongRunning = ['exec', 'attach', 'portForward', 'containerLogs'].includes(first);
-  requests.add({
-    method,
-    path: /^\w{1,32}$/.test(first) ? first : '',
-    server_type: 'readwrite',
-    long_running: String(isLongRunning),
-  });
 }
 
 async function route(options: Endpoints, url: URL, response: ServerResponse): Promise<void> {
@@ -145,10 +131,10 @@ async function route(options: Endpoints, url: URL, response: ServerResponse): Pr
   } else if (what === 'stats' && namespace === 'summary') {
     sendJson(response, await options.metrics.summary());
   } else if (what === 'metrics') {
-    const families = await options.metrics.families(namespace);
-    if (families === undefined) throw new HttpError(404, '404 page not found');
+    const page = await options.metrics.text(namespace);
+    if (page === undefined) throw new HttpError(404, '404 page not found');
     response.writeHead(200, { 'Content-Type': METRICS_CONTENT_TYPE });
-    response.end(metricsText(families));
+    response.end(page);
   } else if (what === 'logs') {
     await serveNodeLogs(options.nodeLogs, url, response);
   } else if (what === 'containerLogs') {
@@ -171,7 +157,7 @@ async function upgrade(
   head: Buffer,
 ): Promise<void> {
   try {
-    countRequest(options.requests, request.method, request.url?.split('?')[0]);
+    options.metrics.countRequest(request.method, request.url?.split('?')[0]);
     await options.authorizer.authorize(request);
     const url = new URL(request.url ?? '/', 'https://kubelet');
     const [what, namespace, podName, container = ''] = pathOf(url);

@@ -14,6 +14,7 @@ import type { NfsVolumes } from './nfs-volumes.ts';
 import { takeOwnership } from './ownership.ts';
 import type { PreparedVolume } from './pod-volumes.ts';
 import { MountError } from './volume-error.ts';
+import { pluginName } from './volume-metrics.ts';
 
 export interface ClaimedVolumesOptions extends Pick<KubeletContext, 'client' | 'event'> {
   /** Returns this node, or undefined if it is not registered. */
@@ -43,7 +44,11 @@ export async function setUpClaimedVolume(
   const bound = await boundClaim(options.client, pod, wanted, claimName);
   if (!wasMounted) checkAffinity(bound.volume, options.node?.());
   const group = bound.volume.metadata.annotations?.[GROUP_ANNOTATION]?.match(/^\d+$/)?.[0];
-  return { ...(await setUpSource(options, pod, wanted, { bound, wasMounted })), group };
+  return {
+    ...(await setUpSource(options, pod, wanted, { bound, wasMounted })),
+    group,
+    plugin: pluginName(bound.volume.spec),
+  };
 }
 
 /** The scheduler checks this too, but a pod with `nodeName` bypasses it. */

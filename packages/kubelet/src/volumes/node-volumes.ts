@@ -47,6 +47,7 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     rootDir,
     client,
     clock: deps.clock,
+    metrics: deps.metrics,
     event: deps.event,
     forgetObjects: () => objects.clear(),
     node: () => deps.nodes.get(deps.nodeName),

@@ -8,11 +8,15 @@ export interface PreparedVolume {
   readonly hostPathType?: string | undefined;
   /** A supplemental group for the pod's containers. */
   readonly group?: string | undefined;
+  /** For a claim, the plugin of its PersistentVolume. */
+  readonly plugin?: string;
 }
 
 /** Remembers which volumes of one pod are prepared, and which operations on them are in progress. */
 export class PodVolumes {
   readonly prepared = new Map<string, PreparedVolume>();
+  /** The plugin of each volume whose set-up has begun, for metrics. */
+  readonly plugins = new Map<string, string>();
   readonly #preparing = new Map<string, Promise<PreparedVolume>>();
   /** The set-ups in progress that may mount something, which a release has to wait for. */
   readonly mounting = new Set<Promise<unknown>>();

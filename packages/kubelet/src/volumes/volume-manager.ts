@@ -3,7 +3,7 @@ import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { bytesOf, claimNameOf, isPodTerminal, podLimits } from '@kubelab/api';
-import { type Clock, errorMessage } from '@kubelab/component-base';
+import { type Clock, errorMessage, type Metrics } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
@@ -31,12 +31,14 @@ import { PodVolumes, type PreparedVolume } from './pod-volumes.ts';
 import { createMountPoints, subPathIn } from './sub-path.ts';
 import { createTerminationLog, readTerminationLog } from './termination-log.ts';
 import { MountError, VolumeError } from './volume-error.ts';
+import { collectVolumes, pluginName, timeMount } from './volume-metrics.ts';
 import { diskFigures, type VolumeUsage } from './volume-usage.ts';
 
 export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' | 'localDevices'> {
   /** `--root-dir`: all files of a pod are below `pods/<uid>`. */
   readonly rootDir: string;
   readonly clock: Clock;
+  readonly metrics?: Metrics;
   readonly sources: PayloadSources;
   /** Discards cached ConfigMaps and Secrets. */
   forgetObjects(): void;
@@ -77,6 +79,7 @@ export class VolumeManager {
   constructor(options: VolumeManagerOptions) {
     const nfs = new NfsVolumes(options.rootDir, options.hasOwnMounts === true ? mountShare : undefined);
     this.#options = { ...options, nfs, localDevices: new LocalDevices(options.rootDir) };
+    options.metrics?.onScrape((scrape) => collectVolumes(scrape, this.#pods.values()));
   }
 
   get skipsFiles(): boolean {
@@ -130,13 +133,21 @@ export class VolumeManager {
   }
 
   async #prepare(pod: PodObject, volume: VolumeSpec): Promise<PreparedVolume> {
-    const { mounting } = this.#stateOf(pod.metadata.uid);
+    const { mounting, plugins } = this.#stateOf(pod.metadata.uid);
+    const known = plugins.get(volume.name) ?? pluginName(volume);
+    plugins.set(volume.name, known);
+    const ended = timeMount(this.#options.metrics, this.#options.clock);
     const setUp = this.#setUpOne(pod, volume);
     if ((claimNameOf(pod, volume) ?? volume.csi ?? volume.nfs ?? volume.emptyDir) !== undefined)
       mounting.add(setUp);
     try {
-      return await setUp;
+      const prepared = await setUp;
+      const { plugin = known } = prepared;
+      plugins.set(volume.name, plugin);
+      ended(plugin, 'success');
+      return prepared;
     } catch (error) {
+      ended(known, 'fail-unknown');
       if (error instanceof MountError) throw error;
       const isInvalid = (error as NodeJS.ErrnoException).code === 'EINVAL';
       const problem = isInvalid ? await unmappedIdProblem(pod) : undefined;

@@ -33,6 +33,8 @@ export interface QueueOptions {
   readonly backoffMaxMs: number;
   /** Returns the cluster events that can make a pod schedulable after `plugin` has rejected it. Undefined means any event. */
   readonly wakesOn: (plugin: string) => readonly ClusterEvent[] | undefined;
+  /** Called whenever a pod enters the active queue. */
+  readonly onActive?: (queued: QueuedPod) => void;
 }
 
 const UNSCHEDULABLE_MAX_MS = 5 * 60_000;
@@ -207,6 +209,7 @@ export class SchedulingQueue {
     assertShared(!this.#all.has(key), 'SCHQ-1', key);
     this.#all.set(key, { place, queued });
     this.#holderOf(place, priority).set(key, queued);
+    if (place === 'active') this.#options.onActive?.(queued);
   }
 
   delete(key: string): void {

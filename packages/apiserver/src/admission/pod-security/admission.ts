@@ -210,6 +210,7 @@ function report(
   pod: PodLike,
   warns: boolean,
 ): void {
+  if (wrong !== undefined) metrics?.hadInvalidLabels(attributes);
   if (wrong !== undefined) attributes.annotate(`${PREFIX}error`, `Failed to parse policy: ${wrong}`);
   const tell = (level: LevelVersion, violations: readonly Violation[]) =>
     `would violate PodSecurity "${levelText(level)}": ${detailText(violations)}`;

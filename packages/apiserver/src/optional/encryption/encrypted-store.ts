@@ -36,10 +36,6 @@ export class EncryptedStore implements Store {
     this.#plugins = plugins;
   }
 
-  async metrics(): Promise<string> {
-    return (await this.#store.metrics?.()) ?? '';
-  }
-
   async keysProblem(): Promise<string | undefined> {
     const failures = await Promise.all(this.#plugins().map((plugin) => plugin.check()));
     const found = failures.flatMap((why, i) => (why === undefined ? [] : `kms-provider-${i}: ${why}`));

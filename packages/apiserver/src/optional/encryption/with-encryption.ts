@@ -1,12 +1,31 @@
 import { resources } from '@kubelab/api/server';
-import { errorMessage } from '@kubelab/component-base';
+import { counter, errorMessage, gauge } from '@kubelab/component-base';
 import type { Context } from '../../context.ts';
 import { followFile, readText } from '../../flag-files.ts';
+import { ReloadMetrics } from '../../reload-metrics.ts';
 import type { Store } from '../../store/store.ts';
 import { type EncryptionRule, parseEncryptionConfig } from './config.ts';
 import { EncryptedStore } from './encrypted-store.ts';
 import type { KmsProvider } from './kms.ts';
 import { ValueTransformer } from './transformer.ts';
+
+const RELOADS = {
+  reloads: counter(
+    'apiserver_encryption_config_controller_automatic_reloads_total',
+    'Reloads of the encryption configuration.',
+    ['apiserver_id_hash', 'status'],
+  ),
+  last: gauge(
+    'apiserver_encryption_config_controller_automatic_reload_last_timestamp_seconds',
+    'The time of the last reload.',
+    ['apiserver_id_hash', 'status'],
+  ),
+  info: gauge(
+    'apiserver_encryption_config_controller_last_config_info',
+    'The hash of the configuration in use.',
+    ['apiserver_id_hash', 'hash'],
+  ),
+};
 
 /** Wraps the store with the encryption that is configured in the file at `path`. Throws a TypeError if the file is invalid. */
 export async function withEncryption(
@@ -34,7 +53,11 @@ export async function withEncryption(
   }
 
   if (reloads) {
-    const apply = async (next: string) => encrypted.useTransformer(await transformerOf(next));
+    const metrics = new ReloadMetrics(RELOADS, text, context);
+    const apply = async (next: string) => {
+      encrypted.useTransformer(await metrics.countingFailure(() => transformerOf(next)));
+      metrics.reloaded(next);
+    };
     followFile({ path, what: 'encryption configuration', text, apply }, context);
   }
   return encrypted;

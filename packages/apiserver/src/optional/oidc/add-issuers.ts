@@ -1,15 +1,32 @@
-import { errorMessage, UsageError } from '@kubelab/component-base';
+import { counter, errorMessage, gauge, UsageError } from '@kubelab/component-base';
 import type { Context } from '../../context.ts';
 import type { Authenticator } from '../../contracts/authenticator.ts';
 import { followFile, ofFlag, readIfGiven, readText } from '../../flag-files.ts';
 import { parse } from '../../parse-yaml.ts';
+import { ReloadMetrics } from '../../reload-metrics.ts';
 import type { OidcFlags } from './flags.ts';
 import { type Authentication, authenticationOf } from './jwt-config.ts';
 import type { JwtIssuer } from './jwt-issuer.ts';
-import { ConfigurationMetrics } from './metrics.ts';
 import { ALGORITHMS, OidcIssuers } from './oidc.ts';
 
 const RETRY_MS = 10_000;
+const RELOADS = {
+  reloads: counter(
+    'apiserver_authentication_config_controller_automatic_reloads_total',
+    'Reloads of the authentication configuration.',
+    ['apiserver_id_hash', 'status'],
+  ),
+  last: gauge(
+    'apiserver_authentication_config_controller_automatic_reload_last_timestamp_seconds',
+    'The time of the last reload.',
+    ['apiserver_id_hash', 'status'],
+  ),
+  info: gauge(
+    'apiserver_authentication_config_controller_last_config_info',
+    'The hash of the configuration in use.',
+    ['apiserver_id_hash', 'hash'],
+  ),
+};
 
 /** Makes the authenticator accept ID tokens from the configured issuers, and reloads `--authentication-config` when it changes. */
 export function addIssuers(authenticator: Authenticator, context: Context<OidcFlags>): void {
@@ -24,12 +41,11 @@ export function addIssuers(authenticator: Authenticator, context: Context<OidcFl
   };
   use(ofFlag('authentication-config', () => readAuthentication(flags)));
   authenticator.tokens.push(issuers);
-  authenticator.metrics.push(() => issuers.metrics);
+  context.metrics.onScrape((scrape) => issuers.collect(scrape));
   const path = flags['authentication-config'];
   if (path === undefined) return;
 
-  const metrics = new ConfigurationMetrics(readText(path), clock);
-  authenticator.metrics.push(() => metrics.families);
+  const metrics = new ReloadMetrics(RELOADS, readText(path), context);
   // A configuration is only used once its new issuers respond, so that a typo in a URL cannot lock users out.
   const apply = async (text: string) => {
     const config = await metrics.countingFailure(() => readAuthentication(flags));

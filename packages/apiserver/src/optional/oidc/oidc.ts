@@ -1,14 +1,15 @@
+import { hostname } from 'node:os';
 import { semanticEqual } from '@kubelab/api';
 import { EvaluationError, fromJson, type Program, toJson } from '@kubelab/cel';
-import { type Clock, errorMessage, type Logger, type MetricFamily } from '@kubelab/component-base';
+import { type Clock, errorMessage, gauge, type Logger, type Metrics } from '@kubelab/component-base';
 import type { JSONWebKeySet, JWTPayload } from 'jose';
 import type { Context } from '../../context.ts';
 import { CREDENTIAL_ID, type FoundToken, type TokenAuthenticator } from '../../contracts/authenticator.ts';
+import { hashOf, serverIdHash } from '../../core/server-id.ts';
 import type { User } from '../../core/user.ts';
 import { JsonClient } from '../../outbound/json-client.ts';
 import type { ClaimOrExpression, JwtIssuer } from './jwt-issuer.ts';
 import { CLAIMS, USER } from './jwt-problems.ts';
-import { hashOf, metric } from './metrics.ts';
 
 const TIMEOUT_MS = 10_000;
 /** The minimum interval between fetches of the issuer's keys, even if tokens contain unknown key IDs. */
@@ -27,6 +28,17 @@ export const ALGORITHMS = [
   'PS512',
   'EdDSA',
 ];
+
+const LAST_FETCH = gauge(
+  'apiserver_authentication_jwt_authenticator_jwks_fetch_last_timestamp_seconds',
+  "When an issuer's keys were last fetched.",
+  ['apiserver_id_hash', 'jwt_issuer_hash', 'result'],
+);
+const KEY_SET = gauge(
+  'apiserver_authentication_jwt_authenticator_jwks_fetch_last_key_set_info',
+  'The hash of the keys in use.',
+  ['apiserver_id_hash', 'hash', 'jwt_issuer_hash'],
+);
 
 type OidcDeps = Pick<Context<unknown>, 'clock' | 'log'>;
 
@@ -51,8 +63,8 @@ export class OidcIssuers implements TokenAuthenticator {
     await Promise.all(issuers.filter(isNew).map((issuer) => new OidcTokens(issuer, this.#deps).keysUrl()));
   }
 
-  get metrics(): MetricFamily[] {
-    return this.#issuers.flatMap((issuer) => issuer.metrics);
+  collect(scrape: Metrics): void {
+    for (const issuer of this.#issuers) issuer.collect(scrape);
   }
 
   #inUse(issuer: JwtIssuer): OidcTokens | undefined {
@@ -203,19 +215,13 @@ export class OidcTokens implements TokenAuthenticator {
     return found.jwks_uri;
   }
 
-  get metrics(): MetricFamily[] {
-    const issuer = { jwt_issuer_hash: hashOf(this.config.issuer.url) };
-    const times = [...this.#fetches].map(([result, value]) => ({ labels: { ...issuer, result }, value }));
-    const keys =
-      this.#keysHash === undefined ? [] : [{ labels: { hash: this.#keysHash, ...issuer }, value: 1 }];
-    return [
-      metric(
-        'jwt_authenticator_jwks_fetch_last_timestamp_seconds',
-        'When the keys were last fetched.',
-        times,
-      ),
-      metric('jwt_authenticator_jwks_fetch_last_key_set_info', 'The hash of the keys in use.', keys),
-    ];
+  collect(scrape: Metrics): void {
+    const who = {
+      apiserver_id_hash: serverIdHash(hostname()),
+      jwt_issuer_hash: hashOf(this.config.issuer.url),
+    };
+    for (const [result, seconds] of this.#fetches) scrape.set(LAST_FETCH, { ...who, result }, seconds);
+    if (this.#keysHash !== undefined) scrape.set(KEY_SET, { ...who, hash: this.#keysHash }, 1);
   }
 }
 

@@ -1,180 +1,138 @@
+import { counter, gauge, type Metric, type Metrics } from '@kubelab/component-base';
 import { StatusCode, statusName } from '@kubelab/rpc';
 import { NO_QUOTA_BYTES } from '../../shell/limits.ts';
 import type { Member } from '../../shell/member.ts';
 import { CLUSTER_VERSION, ETCD_VERSION } from '../../services/maintenance.ts';
-import type { PeerTransport } from '../../transport/peers.ts';
 import type { HealthCounts } from '../health.ts';
 import type { RpcTable } from '../rpc-table.ts';
-import { counter, type Family, gauge, histogram, labelled } from './family.ts';
 
-/** Returns the metrics about the member and its role in the cluster: `etcd_server_*`, `etcd_disk_*` and `etcd_network_*`. */
-export function serverFamilies(member: Member, rpcs: RpcTable, health: HealthCounts): Family[] {
+const VERSION = gauge('etcd_server_version', '1 for the version that this member reports.', [
+  'server_version',
+]);
+const CLUSTER = gauge('etcd_cluster_version', "1 for the cluster's version.", ['cluster_version']);
+const ACTIVE_PEERS = gauge('etcd_network_active_peers', 'Whether that member is accepting messages.', [
+  'Local',
+  'Remote',
+]);
+const PEER_SENT = counter('etcd_network_peer_sent_bytes_total', 'Bytes of messages to a member.', ['To']);
+const PEER_FAILURES = counter(
+  'etcd_network_peer_sent_failures_total',
+  'Batches of messages to a member that were dropped.',
+  ['To'],
+);
+const CHECK = gauge('etcd_server_healthcheck', 'The last result of each check.', ['type', 'name']);
+const CHECKS = counter('etcd_server_healthchecks_total', 'Results of each check.', [
+  'type',
+  'name',
+  'status',
+]);
+const CLIENT_RECEIVED = counter(
+  'etcd_network_client_grpc_received_bytes_total',
+  'Bytes of messages from clients.',
+);
+const CLIENT_SENT = counter('etcd_network_client_grpc_sent_bytes_total', 'Bytes of messages to clients.');
+const RPC = ['grpc_service', 'grpc_method', 'grpc_type'] as const;
+const STARTED = counter('grpc_server_started_total', 'RPCs started.', RPC);
+const RECEIVED = counter('grpc_server_msg_received_total', 'Messages received.', RPC);
+const SENT = counter('grpc_server_msg_sent_total', 'Messages sent.', RPC);
+const HANDLED = counter('grpc_server_handled_total', 'RPCs completed, by status.', [...RPC, 'grpc_code']);
+
+/** Sets the metrics about the member and its role in the cluster: `etcd_server_*`, `etcd_disk_*` and `etcd_network_*`. */
+export function collectServer(scrape: Metrics, member: Member): void {
+  const set = (metric: Metric<'counter' | 'gauge', never>, value: number) => scrape.set(metric, {}, value);
   const { leadership, counts, options } = member;
   const { reads, proposals, wal, peers } = member.parts;
-  const status = (): ReturnType<typeof member.raft.status> => member.raft.status();
+  const status = member.raft.status();
   const self = member.clusterView.raftId;
-  return [
-    gauge('etcd_server_has_leader', 'Whether a leader is known: 1 if so, else 0.', () =>
-      Number(leadership.leader !== undefined),
-    ),
-    gauge('etcd_server_is_leader', 'Whether this member is the leader: 1 if so, else 0.', () =>
-      Number(leadership.isLeader),
-    ),
-    gauge('etcd_server_is_learner', 'Whether this member is a learner: 1 if so, else 0.', () =>
-      Number(status().isLearner),
-    ),
-    counter(
-      'etcd_server_leader_changes_seen_total',
-      'Number of leader changes seen.',
-      () => leadership.changes,
-    ),
-    labelled('gauge', 'etcd_server_id', "1 for this member's id, in hexadecimal.", () => [
-      { value: 1, labels: { server_id: self } },
-    ]),
-    labelled('gauge', 'etcd_server_version', '1 for the version that this member reports.', () => [
-      { value: 1, labels: { server_version: ETCD_VERSION } },
-    ]),
-    labelled('gauge', 'etcd_cluster_version', "1 for the cluster's version.", () => [
-      { value: 1, labels: { cluster_version: CLUSTER_VERSION.replace(/\.0$/, '') } },
-    ]),
-    gauge(
-      'etcd_server_proposals_committed_total',
-      'Index up to which entries are committed.',
-      () => status().commit,
-    ),
-    gauge(
-      'etcd_server_proposals_applied_total',
-      'Index up to which entries are applied.',
-      () => member.applied,
-    ),
-    gauge(
-      'etcd_server_proposals_pending',
-      'Proposals that are waiting to be applied.',
-      () => proposals.pendingCount,
-    ),
-    counter('etcd_server_proposals_failed_total', 'Proposals that timed out.', () => proposals.failedCount),
+  set(
+    gauge('etcd_server_has_leader', 'Whether a leader is known: 1 if so, else 0.'),
+    Number(leadership.leader !== undefined),
+  );
+  set(
+    gauge('etcd_server_is_leader', 'Whether this member is the leader: 1 if so, else 0.'),
+    Number(leadership.isLeader),
+  );
+  set(
+    gauge('etcd_server_is_learner', 'Whether this member is a learner: 1 if so, else 0.'),
+    Number(status.isLearner),
+  );
+  set(counter('etcd_server_leader_changes_seen_total', 'Number of leader changes seen.'), leadership.changes);
+  scrape.set(
+    gauge('etcd_server_id', "1 for this member's id, in hexadecimal.", ['server_id']),
+    { server_id: self },
+    1,
+  );
+  scrape.set(VERSION, { server_version: ETCD_VERSION }, 1);
+  scrape.set(CLUSTER, { cluster_version: CLUSTER_VERSION.replace(/\.0$/, '') }, 1);
+  set(
+    gauge('etcd_server_proposals_committed_total', 'Index up to which entries are committed.'),
+    status.commit,
+  );
+  set(gauge('etcd_server_proposals_applied_total', 'Index up to which entries are applied.'), member.applied);
+  set(
+    gauge('etcd_server_proposals_pending', 'Proposals that are waiting to be applied.'),
+    proposals.pendingCount,
+  );
+  set(counter('etcd_server_proposals_failed_total', 'Proposals that timed out.'), proposals.failedCount);
+  set(
     counter(
       'etcd_server_read_indexes_failed_total',
       'Linearizable reads that failed because no leader responded.',
-      () => reads.failedCount,
     ),
-    counter(
-      'etcd_server_slow_read_indexes_total',
-      'Read index requests that had to be retried.',
-      () => reads.slowCount,
-    ),
-    counter(
-      'etcd_server_slow_apply_total',
-      'Requests that took too long to apply.',
-      () => counts.slowApplies,
-    ),
+    reads.failedCount,
+  );
+  set(
+    counter('etcd_server_slow_read_indexes_total', 'Read index requests that had to be retried.'),
+    reads.slowCount,
+  );
+  set(counter('etcd_server_slow_apply_total', 'Requests that took too long to apply.'), counts.slowApplies);
+  set(
     counter(
       'etcd_server_heartbeat_send_failures_total',
       'Heartbeats of this leader that were late: the process or its disk is overloaded.',
-      () => member.parts.node.lateHeartbeats,
     ),
+    member.parts.node.lateHeartbeats,
+  );
+  set(
     gauge(
       'etcd_server_quota_backend_bytes',
       'Size of keys and values in bytes above which writes are rejected.',
-      () => (options.quotaBytes === NO_QUOTA_BYTES ? 0 : options.quotaBytes),
     ),
-    ...healthFamilies(health),
-    histogram(
-      'etcd_disk_wal_fsync_duration_seconds',
-      'Time to write a log record and sync it to disk.',
-      () => [[{}, counts.walSync]],
-    ),
-    gauge('etcd_disk_wal_write_bytes_total', 'Bytes written to the log.', () => wal.writtenBytes),
-    labelled('gauge', 'etcd_network_active_peers', 'Whether that member is accepting messages.', () =>
-      [...member.clusterView.others().keys()].map((id) => ({
-        value: Number(peers.activeSinceMs(id) !== undefined),
-        labels: { Local: self, Remote: id },
-      })),
-    ),
-    ...peerFamilies(member.parts.peers),
-    ...callFamilies(rpcs),
-  ];
+    options.quotaBytes === NO_QUOTA_BYTES ? 0 : options.quotaBytes,
+  );
+  set(gauge('etcd_disk_wal_write_bytes_total', 'Bytes written to the log.'), wal.writtenBytes);
+  for (const id of member.clusterView.others().keys())
+    scrape.set(ACTIVE_PEERS, { Local: self, Remote: id }, Number(peers.activeSinceMs(id) !== undefined));
+  for (const [To, { sentBytes, sendFailures }] of peers.traffic?.() ?? []) {
+    scrape.set(PEER_SENT, { To }, sentBytes);
+    scrape.set(PEER_FAILURES, { To }, sendFailures);
+  }
 }
 
-/** Returns the `etcd_network_peer_*` metrics, which measure peer traffic. */
-function peerFamilies(peers: PeerTransport): Family[] {
-  const traffic = () => [...(peers.traffic?.() ?? [])];
-  const each = (value: 'sentBytes' | 'sendFailures') => () =>
-    traffic().map(([To, counts]) => ({ value: counts[value], labels: { To } }));
-  return [
-    labelled(
-      'counter',
-      'etcd_network_peer_sent_bytes_total',
-      'Bytes of messages to a member.',
-      each('sentBytes'),
-    ),
-    labelled(
-      'counter',
-      'etcd_network_peer_sent_failures_total',
-      'Batches of messages to a member that were dropped.',
-      each('sendFailures'),
-    ),
-    histogram(
-      'etcd_network_peer_round_trip_time_seconds',
-      'Round-trip time of pings to a member, in seconds.',
-      () => traffic().map(([To, { roundTrips }]) => [{ To }, roundTrips]),
-    ),
-  ];
+export function collectHealth(scrape: Metrics, health: HealthCounts): void {
+  scrape.set(counter('etcd_server_health_success', 'Successful health checks.'), {}, health.successes);
+  scrape.set(counter('etcd_server_health_failures', 'Failed health checks.'), {}, health.failures);
+  for (const [key, { isHealthy, successes, failures }] of health.checks) {
+    const [type = '', name = ''] = key.split(' ');
+    scrape.set(CHECK, { type, name }, Number(isHealthy));
+    scrape.set(CHECKS, { type, name, status: 'success' }, successes);
+    scrape.set(CHECKS, { type, name, status: 'error' }, failures);
+  }
 }
 
-function healthFamilies(health: HealthCounts): Family[] {
-  const checks = () =>
-    health.checks.entries().map(([key, counts]) => {
-      const [type = '', name = ''] = key.split(' ');
-      return [{ type, name }, counts] as const;
-    });
-  return [
-    counter('etcd_server_health_success', 'Successful health checks.', () => health.successes),
-    counter('etcd_server_health_failures', 'Failed health checks.', () => health.failures),
-    labelled('gauge', 'etcd_server_healthcheck', 'The last result of each check.', function* () {
-      for (const [labels, { isHealthy }] of checks()) yield { value: Number(isHealthy), labels };
-    }),
-    labelled('counter', 'etcd_server_healthchecks_total', 'Results of each check.', function* () {
-      for (const [labels, { successes, failures }] of checks()) {
-        yield { value: successes, labels: { ...labels, status: 'success' } };
-        yield { value: failures, labels: { ...labels, status: 'error' } };
-      }
-    }),
-  ];
-}
-
-/** Returns go-grpc-prometheus' `grpc_server_*` metrics and the two `etcd_network_client_grpc_*` byte counters. */
-function callFamilies(rpcs: RpcTable): Family[] {
-  const each = (value: 'started' | 'received' | 'sent') => () =>
-    rpcs.all().map(({ labels, counts }) => ({ value: counts[value], labels }));
-  const sum = (value: 'receivedBytes' | 'sentBytes') => () =>
-    rpcs.counts.values().reduce((total, counts) => total + counts[value], 0);
-  return [
-    counter(
-      'etcd_network_client_grpc_received_bytes_total',
-      'Bytes of messages from clients.',
-      sum('receivedBytes'),
-    ),
-    counter('etcd_network_client_grpc_sent_bytes_total', 'Bytes of messages to clients.', sum('sentBytes')),
-    labelled('counter', 'grpc_server_started_total', 'RPCs started.', each('started')),
-    labelled('counter', 'grpc_server_msg_received_total', 'Messages received.', each('received')),
-    labelled('counter', 'grpc_server_msg_sent_total', 'Messages sent.', each('sent')),
-    labelled('counter', 'grpc_server_handled_total', 'RPCs completed, by status.', function* () {
-      for (const { labels, counts } of rpcs.all()) {
-        for (const [code, value] of counts.handled.entries()) {
-          if (value !== undefined) yield { value, labels: { ...labels, grpc_code: goName(code) } };
-        }
-      }
-    }),
-    ...(rpcs.isTimed
-      ? [
-          histogram('grpc_server_handling_seconds', 'Time to handle an RPC.', function* () {
-            for (const { labels, counts } of rpcs.all())
-              if (counts.seconds !== undefined) yield [labels, counts.seconds];
-          }),
-        ]
-      : []),
-  ];
+/** Sets go-grpc-prometheus' `grpc_server_*` metrics and the two `etcd_network_client_grpc_*` byte counters. */
+export function collectCalls(scrape: Metrics, rpcs: RpcTable): void {
+  for (const counts of rpcs.counts.values()) {
+    const { labels } = counts;
+    scrape.add(CLIENT_RECEIVED, {}, counts.receivedBytes);
+    scrape.add(CLIENT_SENT, {}, counts.sentBytes);
+    scrape.set(STARTED, labels, counts.started);
+    scrape.set(RECEIVED, labels, counts.received);
+    scrape.set(SENT, labels, counts.sent);
+    // As in etcd, every code has a series from the start. The standard dashboard subtracts and divides them.
+    for (let code = 0; code < Math.max(counts.handled.length, StatusCode.UNAUTHENTICATED + 1); code++)
+      scrape.add(HANDLED, { ...labels, grpc_code: goName(code) }, counts.handled[code] ?? 0);
+  }
 }
 
 /** Returns Go's name for a gRPC code, such as `InvalidArgument` for INVALID_ARGUMENT. */

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { attempt } from '@kubelab/component-base';
 import { expecting } from '@kubelab/component-base/errors';
 import type { ContainerStats, InterfaceStats } from '../../core/runtime.ts';
@@ -35,7 +35,19 @@ export async function cgroupStats(
   const processes = readIn(unified ?? folders.get('pids'), 'pids.current');
   const interfaces = read(join(root, `proc/${pid}/net/dev`));
   const network = interfaceStats(interfaces ?? '');
-  return { ...counted, network, ...(processes === undefined ? {} : { processCount: Number(processes) }) };
+  const events =
+    unified === undefined
+      ? readIn(folders.get('memory'), 'memory.oom_control')
+      : readIn(unified, 'memory.events');
+  const parent = dirname(unified ?? folders.get('cpu') ?? '');
+  const ofPod = basename(parent).startsWith('pod') ? readIn(parent, 'cpu.stat') : undefined;
+  return {
+    ...counted,
+    network,
+    ...(events !== undefined && { oomKills: fields(events)('oom_kill') }),
+    ...(ofPod !== undefined && { podThrottling: throttling(ofPod) }),
+    ...(processes === undefined ? {} : { processCount: Number(processes) }),
+  };
 }
 
 function statsV1(folders: ReadonlyMap<string, string>, nowMs: number): Counted | undefined {
@@ -47,15 +59,12 @@ function statsV1(folders: ReadonlyMap<string, string>, nowMs: number): Counted |
   if (usage === undefined || nanoseconds === undefined) return undefined;
   const memoryOf = fields(stat);
   const cpuOf = fields(split);
-  const periods = fields(throttled);
   return {
     atMs: nowMs,
     cpuNanoseconds: Number(nanoseconds),
     userNanoseconds: cpuOf('user') * NANOSECONDS_A_TICK,
     systemNanoseconds: cpuOf('system') * NANOSECONDS_A_TICK,
-    periods: periods('nr_periods'),
-    throttledPeriods: periods('nr_throttled'),
-    throttledNanoseconds: periods('throttled_time'),
+    ...throttling(throttled),
     ...memoryFigures(Number(usage), memoryOf('total_inactive_file')),
     rssBytes: memoryOf('total_rss'),
     cacheBytes: memoryOf('total_cache'),
@@ -79,15 +88,20 @@ export function statsV2(folder: string, nowMs: number): Counted | undefined {
     cpuNanoseconds: cpuOf('usage_usec') * 1000,
     userNanoseconds: cpuOf('user_usec') * 1000,
     systemNanoseconds: cpuOf('system_usec') * 1000,
-    periods: cpuOf('nr_periods'),
-    throttledPeriods: cpuOf('nr_throttled'),
-    throttledNanoseconds: cpuOf('throttled_usec') * 1000,
+    ...throttling(cpu),
     ...memoryFigures(bytes, memoryOf('inactive_file')),
     rssBytes: memoryOf('anon'),
     cacheBytes: memoryOf('file'),
     pageFaults: memoryOf('pgfault'),
     majorPageFaults: memoryOf('pgmajfault'),
   };
+}
+
+/** Parses `cpu.stat`, whose time is in nanoseconds in cgroup v1 and in microseconds in v2. */
+function throttling(text: string | undefined) {
+  const of = fields(text);
+  const throttledNanoseconds = of('throttled_time') + of('throttled_usec') * 1000;
+  return { periods: of('nr_periods'), throttledPeriods: of('nr_throttled'), throttledNanoseconds };
 }
 
 /** Computes the working set: the memory usage minus the inactive cache, which can be freed immediately. */

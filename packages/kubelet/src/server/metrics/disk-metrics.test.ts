@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
-import { metricsText } from '@kubelab/component-base';
+import { Metrics } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import type { Runtime } from '../../core/runtime.ts';
 import { DiskMetrics } from './disk-metrics.ts';
@@ -23,8 +23,11 @@ test('disk usage is reported per container, and measured once a minute', async (
     spec,
     sample: declaredSample(spec, 0, 1),
   };
-  const read = async () =>
-    metricsText(await disk.families([{ pod: { metadata, spec: { containers: [] } }, containers: [app] }]));
+  const metrics = new Metrics();
+  metrics.onScrape((scrape) =>
+    disk.collect(scrape, [{ pod: { metadata, spec: { containers: [] } }, containers: [app] }]),
+  );
+  const read = () => metrics.text();
   assert.match(
     await read(),
     /^container_fs_usage_bytes\{container="app",.*namespace="shop",pod="web"\} 4096$/m,

@@ -1,12 +1,20 @@
 import { statfs } from 'node:fs/promises';
-import type { MetricFamily } from '@kubelab/component-base';
+import { gauge, type Metrics } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../../context.ts';
 import type { PodFigures } from './figures.ts';
-import { containerGauges } from './prometheus.ts';
+import { containerLabels } from './prometheus.ts';
 
 /** How long disk usage is cached, as in cAdvisor. Measuring a container's files takes longer than reading its other statistics. */
 const FRESH_MS = 60_000;
+
+const ON_DEVICE = ['container', 'id', 'image', 'name', 'device', 'namespace', 'pod'] as const;
+const USAGE = gauge(
+  'container_fs_usage_bytes',
+  "The size of the container's own files and its log.",
+  ON_DEVICE,
+);
+const LIMIT = gauge('container_fs_limit_bytes', 'The size of the file system.', ON_DEVICE);
 
 type DiskDeps = Pick<KubeletContext, 'runtime' | 'clock'> & { readonly rootDir: string };
 
@@ -35,23 +43,17 @@ export class DiskMetrics {
     return this.#bytes;
   }
 
-  async families(pods: readonly PodFigures[]): Promise<MetricFamily[]> {
+  async collect(scrape: Metrics, pods: readonly PodFigures[]): Promise<void> {
     await this.usage(pods);
     const disk = await statfs(this.#deps.rootDir).catch(
       harmless('if the size is unknown, the gauge has no sample'),
     );
-    const gauge = containerGauges(pods, { device: '' });
-    return [
-      gauge(
-        'container_fs_usage_bytes',
-        'Number of bytes that are consumed by the container on this filesystem.',
-        ({ id }) => this.#bytes.get(id),
-      ),
-      gauge(
-        'container_fs_limit_bytes',
-        'Number of bytes that can be consumed by the container on this filesystem.',
-        () => disk && disk.blocks * disk.bsize,
-      ),
-    ];
+    for (const { pod, containers } of pods)
+      for (const container of containers) {
+        const labels = { ...containerLabels(pod, container), device: '' };
+        const bytes = this.#bytes.get(container.id);
+        if (bytes !== undefined) scrape.set(USAGE, labels, bytes);
+        if (disk !== undefined) scrape.set(LIMIT, labels, disk.blocks * disk.bsize);
+      }
   }
 }

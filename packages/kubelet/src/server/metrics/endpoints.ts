@@ -1,35 +1,43 @@
-import { HealthMetrics, type MetricFamily, processMetrics, type Tally } from '@kubelab/component-base';
-import type { FeatureGates } from '@kubelab/component-base/feature-gates';
+import { collectBuildInfo, counter, gauge, HealthMetrics, type Metrics } from '@kubelab/component-base';
 import type { KubeletContext } from '../../context.ts';
 import type { PodObject } from '../../core/types.ts';
 import { DiskMetrics } from './disk-metrics.ts';
 import { podFigures, type PodFigures, runningIds, sumOf } from './figures.ts';
-import { cadvisorMetrics, family, resourceMetrics } from './prometheus.ts';
+import { collectCadvisor, collectResources } from './prometheus.ts';
 import { type Sample, StatsSampler } from './sampler.ts';
 import { statsSummary } from './summary.ts';
 import { VolumeFigures, type VolumeFiguresDeps } from './volume-figures.ts';
 
-export interface MetricsDeps extends Pick<KubeletContext, 'runtime' | 'log' | 'clock' | 'nodeName'> {
+export interface MetricsDeps
+  extends Pick<KubeletContext, 'runtime' | 'log' | 'clock' | 'nodeName' | 'metrics'> {
   readonly rootDir: string;
   /** The declared resources of the node. */
   readonly machine: { readonly cpu: number; readonly memoryBytes: number };
   readonly startedAtMs: number;
-  /** Counts probe results. */
-  readonly probes: Tally;
-  /** Counts terminated containers. */
-  readonly terminations: Tally;
-  /** Count the starts of pods with a user namespace. */
-  readonly userNamespaceCounters?: readonly Tally[];
-  /** Counts the requests to this port. */
-  readonly requests: Tally;
-  readonly features?: FeatureGates;
   pods(): readonly PodObject[];
   readonly volumeUsage: VolumeFiguresDeps['volumeUsage'];
 }
 
+const NODE_NAME = gauge('kubelet_node_name', "1 for the node's name.", ['node']);
+const RUNNING_PODS = gauge('kubelet_running_pods', 'Pods that have a running sandbox.');
+const RUNNING_CONTAINERS = gauge('kubelet_running_containers', 'Containers by state.', ['container_state']);
+const REQUESTS = counter('kubelet_http_requests_total', "Requests to the kubelet's port.", [
+  'method',
+  'path',
+  'server_type',
+  'long_running',
+]);
+
+const LONG_RUNNING = ['exec', 'attach', 'portForward', 'containerLogs'];
+/** Other paths share one series, because even a client without credentials can choose them. */
+const PATHS = new Set([
+  ...LONG_RUNNING,
+  ...'configz healthz logs metrics pods runningpods sockets stats'.split(' '),
+]);
+
 /** Serves `/stats/summary` and all paths below `/metrics`. */
 export class MetricsEndpoints {
-  readonly health = new HealthMetrics();
+  readonly health: HealthMetrics;
   readonly #deps: MetricsDeps;
   /** Undefined on a hollow node, where a container's usage is assumed to equal its requests. */
   readonly #meters: { readonly sampler: StatsSampler; readonly disk: DiskMetrics } | undefined;
@@ -41,6 +49,18 @@ export class MetricsEndpoints {
       ? undefined
       : { sampler: new StatsSampler(deps), disk: new DiskMetrics(deps) };
     this.#volumes = new VolumeFigures(deps);
+    const { metrics, machine } = deps;
+    this.health = new HealthMetrics(metrics);
+    metrics.page('probes');
+    metrics.onScrape(collectBuildInfo);
+    metrics.onScrape((scrape) => this.#collect(scrape));
+    metrics.page('resource').onScrape(async (scrape) => collectResources(scrape, await this.#figures()));
+    metrics.page('cadvisor').onScrape(async (scrape) => {
+      const figures = await this.#figures();
+      const { sandboxes = [] } = this.#meters === undefined ? {} : await deps.runtime.listPods();
+      collectCadvisor(scrape, { ...figures, machine, sandboxes });
+      await this.#meters?.disk.collect(scrape, figures.pods);
+    });
   }
 
   /** Measures the containers until the signal is aborted. */
@@ -58,30 +78,20 @@ export class MetricsEndpoints {
   }
 
   /** Returns the metrics for a path below `/metrics/`, or undefined if the path is unknown. */
-  async families(page: string | undefined): Promise<MetricFamily[] | undefined> {
-    const { machine, probes } = this.#deps;
-    switch (page) {
-      case undefined:
-      case '':
-        return this.#own();
-      case 'resource': {
-        const { node, pods } = await this.#figures();
-        return resourceMetrics(node, pods);
-      }
-      case 'cadvisor': {
-        const { node, pods } = await this.#figures();
-        return [
-          ...cadvisorMetrics(node, pods, machine),
-          ...((await this.#meters?.disk.families(pods)) ?? []),
-        ];
-      }
-      case 'probes':
-        return [probes.family];
-      case 'slis':
-        return this.health.families;
-      default:
-        return undefined;
-    }
+  async text(page = ''): Promise<string | undefined> {
+    const { metrics } = this.#deps;
+    return (page === '' ? metrics : metrics.findPage(page))?.text();
+  }
+
+  countRequest(method = 'GET', pathname = '/'): void {
+    const [, first = ''] = pathname.split('/');
+    const path = PATHS.has(first) ? first : 'other';
+    this.#deps.metrics.add(REQUESTS, {
+      method,
+      path,
+      server_type: 'readwrite',
+      long_running: LONG_RUNNING.includes(path),
+    });
   }
 
   async #figures(): Promise<{ readonly node: Sample | undefined; readonly pods: readonly PodFigures[] }> {
@@ -94,28 +104,16 @@ export class MetricsEndpoints {
     return { node: sampler === undefined ? sumOf(used, clock.now()) : sampler.node, pods };
   }
 
-  async #own(): Promise<MetricFamily[]> {
-    const { runtime, nodeName, requests } = this.#deps;
-    const states = await runtime.listPods();
-    const count = (state: string) =>
-      states.containers.filter((container) => container.state === state).length;
-    const podCount = states.sandboxes.filter(({ isReady }) => isReady).length;
-    const byState = ['created', 'running', 'exited'].map((state) => ({
-      labels: { container_state: state },
-      value: count(state),
-    }));
-    return [
-      family('kubelet_node_name', "The node's name. The count is always 1.", [
-        { labels: { node: nodeName }, value: 1 },
-      ]),
-      family('kubelet_running_pods', 'Number of pods that have a running pod sandbox', [{ value: podCount }]),
-      family('kubelet_running_containers', 'Number of containers currently running', byState),
-      ...(await this.#volumes.families(this.#deps.pods())),
-      requests.family,
-      this.#deps.terminations.family,
-      ...(this.#deps.userNamespaceCounters ?? []).map((counter) => counter.family),
-      ...(this.#deps.features === undefined ? [] : [this.#deps.features.metrics]),
-      ...processMetrics(),
-    ];
+  async #collect(scrape: Metrics): Promise<void> {
+    const { containers, sandboxes } = await this.#deps.runtime.listPods();
+    scrape.set(NODE_NAME, { node: this.#deps.nodeName }, 1);
+    scrape.set(RUNNING_PODS, {}, sandboxes.filter(({ isReady }) => isReady).length);
+    for (const state of ['created', 'running', 'exited'])
+      scrape.set(
+        RUNNING_CONTAINERS,
+        { container_state: state },
+        containers.filter((one) => one.state === state).length,
+      );
+    await this.#volumes.collect(scrape, this.#deps.pods());
   }
 }

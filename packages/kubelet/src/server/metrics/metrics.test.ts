@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { metricsText, silentLogger } from '@kubelab/component-base';
+import { Metrics, silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import type { ContainerStats, Runtime } from '../../core/runtime.ts';
 import type { PodObject } from '../../core/types.ts';
 import { interfaceStats } from '../../runtime/docker/cgroup-stats.ts';
 import { declaredSample, podFigures } from './figures.ts';
-import { cadvisorMetrics } from './prometheus.ts';
+import { collectCadvisor } from './prometheus.ts';
 import { StatsSampler } from './sampler.ts';
 
 const START_MS = Date.parse('2026-01-01T00:00:00Z');
@@ -32,7 +32,15 @@ function runtime(clock: FakeClock, cpuSeconds: () => number): Runtime {
     const network = interfaceStats(
       ' eth0: 10 1 0 0 0 0 0 0 20 2 0 0 0 0 0 0\n    lo: 9 9 0 0 0 0 0 0 9 9 0 0 0 0 0 0',
     );
-    return { ...sample, atMs: clock.now(), cpuNanoseconds: cpuSeconds() * 1e9, network };
+    const podThrottling = { periods: 7, throttledPeriods: 1, throttledNanoseconds: 0 };
+    return {
+      ...sample,
+      atMs: clock.now(),
+      cpuNanoseconds: cpuSeconds() * 1e9,
+      network,
+      oomKills: 2,
+      podThrottling,
+    };
   };
   return {
     listStates: async () => [{ id: 'c1', podUid: 'u', isRunning: true }],
@@ -60,13 +68,20 @@ test('containers, pods and the node have upstream\u2019s metrics, names and labe
   const sampler = new StatsSampler({ runtime: runtime(clock, () => 5), clock, log: silentLogger });
   await sampler.refresh(['c1']);
   const pods = podFigures([pod], sampler, clock.now());
-  const text = metricsText(cadvisorMetrics(sampler.node, pods, { cpu: 2, memoryBytes: 1 }));
+  const scrape = new Metrics();
+  const sandboxes = [{ id: 's1', isReady: true, pod: { name: 'web', namespace: 'default', uid: 'u' } }];
+  collectCadvisor(scrape, { node: sampler.node, pods, machine: { cpu: 2, memoryBytes: 1 }, sandboxes });
+  const text = await scrape.text();
+  const [cgroup, place] = ['/kubepods/podu', 'namespace="default",pod="web"'];
+  const app = `container="app",id="${cgroup}/c1",image="i",name="c1",${place}`;
   const wanted = [
-    'container_cpu_usage_seconds_total{container="app",id="c1",image="i",name="c1",namespace="default",pod="web",cpu="total"} 5',
-    'container_network_receive_bytes_total{container="",id="/kubepods/podu",image="",name="",namespace="default",pod="web",interface="eth0"} 10',
+    `container_cpu_usage_seconds_total{${app},cpu="total"} 5`,
+    `container_oom_events_total{${app}} 2`,
+    `container_network_receive_bytes_total{container="",id="${cgroup}/s1",image="kubelab/pause:1",name="s1",${place},interface="eth0"} 10`,
+    `container_cpu_cfs_periods_total{container="",id="${cgroup}",image="",name="",${place}} 7`,
     'container_memory_working_set_bytes{container="",id="/",image="",name="",namespace="",pod=""} 8388608',
-    'container_spec_memory_limit_bytes{container="app",id="c1",image="i",name="c1",namespace="default",pod="web"} 1048576',
-    'container_spec_cpu_quota{container="app",id="c1",image="i",name="c1",namespace="default",pod="web"} 50000',
+    `container_spec_memory_limit_bytes{${app}} 1048576`,
+    `container_spec_cpu_quota{${app}} 50000`,
   ];
   for (const line of wanted) assert.ok(text.includes(`\n${line}`), line);
   assert.ok(!text.includes('interface="lo"'));

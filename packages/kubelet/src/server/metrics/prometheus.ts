@@ -1,260 +1,212 @@
-import type { MetricFamily, MetricSample } from '@kubelab/component-base';
-import { parseQuantity } from '@kubelab/api';
-import { CPU_PERIOD_US } from '../../core/runtime.ts';
+import { parseQuantity, podQosClass } from '@kubelab/api';
+import { counter, gauge, type Labels, type Metric, type Metrics } from '@kubelab/component-base';
+import { QOS_FOLDERS } from '../../core/pod-cgroup.ts';
+import { CPU_PERIOD_US, type PodSandbox } from '../../core/runtime.ts';
+import type { PodObject } from '../../core/types.ts';
+import { PAUSE_IMAGE } from '../../runtime/pause-archive.ts';
 import { type ContainerFigures, type PodFigures, sumOf } from './figures.ts';
 import type { Sample } from './sampler.ts';
 
-type Pick<T> = (sample: Sample) => T;
+interface Figures {
+  readonly node: Sample | undefined;
+  readonly pods: readonly PodFigures[];
+}
+
 const seconds = (nanoseconds: number) => nanoseconds / 1e9;
 
-/** Builds a metric family. Following the Prometheus convention, it is a counter if its name ends in `_total`, and a gauge otherwise. */
-export function family(name: string, help: string, samples: readonly MetricSample[]): MetricFamily {
-  return { name, help, type: name.endsWith('_total') ? 'counter' : 'gauge', samples };
+const POD = ['namespace', 'pod'] as const;
+const CONTAINER = ['container', ...POD] as const;
+const OF_CONTAINER = [
+  counter('container_cpu_usage_seconds_total', 'CPU time. Served at `/metrics/resource`.', CONTAINER),
+  gauge('container_memory_working_set_bytes', 'The working set. Served at `/metrics/resource`.', CONTAINER),
+] as const;
+const OF_POD = [
+  counter('pod_cpu_usage_seconds_total', 'CPU time. Served at `/metrics/resource`.', POD),
+  gauge('pod_memory_working_set_bytes', 'The working set. Served at `/metrics/resource`.', POD),
+] as const;
+const OF_NODE = [
+  counter('node_cpu_usage_seconds_total', 'CPU time. Served at `/metrics/resource`.'),
+  gauge('node_memory_working_set_bytes', 'The working set. Served at `/metrics/resource`.'),
+] as const;
+const STARTED = gauge(
+  'container_start_time_seconds',
+  'The start time. Served at `/metrics/resource`.',
+  CONTAINER,
+);
+const RESOURCE_ERROR = gauge(
+  'resource_scrape_error',
+  'Always 0, because an error fails the scrape. Served at `/metrics/resource`.',
+);
+
+/** Sets the metrics of `/metrics/resource`, which metrics-server scrapes. */
+export function collectResources(scrape: Metrics, { node, pods }: Figures): void {
+  const set = <L extends string>(
+    [cpu, memory]: readonly [Metric<'counter', L>, Metric<'gauge', L>],
+    labels: Labels<NoInfer<L>>,
+    sample: Sample | undefined,
+  ) => {
+    if (sample === undefined) return;
+    scrape.set(cpu, labels, seconds(sample.cpuNanoseconds), sample.atMs);
+    scrape.set(memory, labels, sample.workingSetBytes, sample.atMs);
+  };
+  for (const { pod, containers } of pods) {
+    for (const { name, sample, startedAtMs } of containers) {
+      set(OF_CONTAINER, { container: name, ...placeOf(pod) }, sample);
+      scrape.set(STARTED, { container: name, ...placeOf(pod) }, startedAtMs / 1000);
+    }
+    set(OF_POD, placeOf(pod), sumOf(containers.map(({ sample }) => sample)));
+  }
+  set(OF_NODE, {}, node);
+  scrape.set(RESOURCE_ERROR, {}, 0);
 }
 
-/** Builds the metrics for `/metrics/resource`, which metrics-server scrapes. */
-export function resourceMetrics(node: Sample | undefined, pods: readonly PodFigures[]): MetricFamily[] {
-  const cpu: Pick<number> = (sample) => seconds(sample.cpuNanoseconds);
-  const memory: Pick<number> = (sample) => sample.workingSetBytes;
-  const ofNode = (read: Pick<number>) => (node === undefined ? [] : [{ value: read(node), atMs: node.atMs }]);
-  const ofPods = (read: Pick<number>) =>
-    pods.flatMap(({ pod, containers }): MetricSample[] => {
-      const sum = sumOf(containers.map(({ sample }) => sample));
-      const { name, namespace = '' } = pod.metadata;
-      return sum === undefined
-        ? []
-        : [{ labels: { namespace, pod: name }, value: read(sum), atMs: sum.atMs }];
-    });
-  const ofContainers = (read: (one: ContainerFigures) => number, isTimed = true) =>
-    pods.flatMap(({ pod, containers }) =>
-      containers.map((one) => ({
-        labels: { container: one.name, namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name },
-        value: read(one),
-        ...(isTimed ? { atMs: one.sample.atMs } : {}),
-      })),
-    );
-  const stable = (name: string, help: string, samples: readonly MetricSample[]) =>
-    family(name, `[STABLE] ${help}`, samples);
-  return [
-    stable(
-      'container_cpu_usage_seconds_total',
-      'Cumulative cpu time consumed by the container in core-seconds',
-      ofContainers(({ sample }) => cpu(sample)),
-    ),
-    stable(
-      'container_memory_working_set_bytes',
-      'Current working set of the container in bytes',
-      ofContainers(({ sample }) => memory(sample)),
-    ),
-    stable(
-      'container_start_time_seconds',
-      'Start time of the container since unix epoch in seconds',
-      ofContainers(({ startedAtMs }) => startedAtMs / 1000, false),
-    ),
-    stable(
-      'node_cpu_usage_seconds_total',
-      'Cumulative cpu time consumed by the node in core-seconds',
-      ofNode(cpu),
-    ),
-    stable('node_memory_working_set_bytes', 'Current working set of the node in bytes', ofNode(memory)),
-    stable(
-      'pod_cpu_usage_seconds_total',
-      'Cumulative cpu time consumed by the pod in core-seconds',
-      ofPods(cpu),
-    ),
-    stable('pod_memory_working_set_bytes', 'Current working set of the pod in bytes', ofPods(memory)),
-    stable('resource_scrape_error', '1 if there was an error while getting container metrics, 0 otherwise', [
-      { value: 0 },
-    ]),
-  ];
-}
+const CGROUP = ['container', 'id', 'image', 'name', ...POD] as const;
+type CgroupLabels = Labels<(typeof CGROUP)[number]>;
 
-interface Counted {
-  readonly name: string;
-  readonly help: string;
-  readonly read: (sample: Sample) => number;
-  readonly labels?: Readonly<Record<string, string>>;
-}
-
-const COUNTED: readonly Counted[] = [
-  {
-    name: 'container_cpu_usage_seconds_total',
-    help: 'Cumulative cpu time consumed in seconds.',
-    read: (one) => seconds(one.cpuNanoseconds),
-    labels: { cpu: 'total' },
-  },
-  {
-    name: 'container_cpu_user_seconds_total',
-    help: 'Cumulative user cpu time consumed in seconds.',
-    read: (one) => seconds(one.userNanoseconds),
-  },
-  {
-    name: 'container_cpu_system_seconds_total',
-    help: 'Cumulative system cpu time consumed in seconds.',
-    read: (one) => seconds(one.systemNanoseconds),
-  },
-  {
-    name: 'container_cpu_cfs_periods_total',
-    help: 'Number of elapsed enforcement period intervals.',
-    read: (one) => one.periods,
-  },
-  {
-    name: 'container_cpu_cfs_throttled_periods_total',
-    help: 'Number of throttled period intervals.',
-    read: (one) => one.throttledPeriods,
-  },
-  {
-    name: 'container_cpu_cfs_throttled_seconds_total',
-    help: 'Total time duration the container has been throttled.',
-    read: (one) => seconds(one.throttledNanoseconds),
-  },
-  {
-    name: 'container_memory_usage_bytes',
-    help: 'Current memory usage in bytes, including all memory regardless of when it was accessed',
-    read: (one) => one.memoryBytes,
-  },
-  {
-    name: 'container_memory_working_set_bytes',
-    help: 'Current working set in bytes.',
-    read: (one) => one.workingSetBytes,
-  },
-  { name: 'container_memory_rss', help: 'Size of RSS in bytes.', read: (one) => one.rssBytes },
-  {
-    name: 'container_memory_cache',
-    help: 'Number of bytes of page cache memory.',
-    read: (one) => one.cacheBytes,
-  },
-  {
-    name: 'container_last_seen',
-    help: 'Last time a container was seen by the exporter',
-    read: (one) => Math.round(one.atMs / 1000),
-  },
+const CPU = counter('container_cpu_usage_seconds_total', 'CPU time.', [...CGROUP, 'cpu']);
+const COUNTED: readonly (readonly [
+  Metric<'counter' | 'gauge', keyof CgroupLabels>,
+  (one: Sample) => number | undefined,
+])[] = [
+  [
+    counter('container_cpu_user_seconds_total', 'CPU time in user mode.', CGROUP),
+    (one) => seconds(one.userNanoseconds),
+  ],
+  [
+    counter('container_cpu_system_seconds_total', 'CPU time in the kernel.', CGROUP),
+    (one) => seconds(one.systemNanoseconds),
+  ],
+  [
+    counter('container_cpu_cfs_periods_total', 'Periods in which the CPU limit was enforced.', CGROUP),
+    (one) => one.periods,
+  ],
+  [
+    counter('container_cpu_cfs_throttled_periods_total', 'Periods with throttling.', CGROUP),
+    (one) => one.throttledPeriods,
+  ],
+  [
+    counter('container_cpu_cfs_throttled_seconds_total', 'Time spent throttled.', CGROUP),
+    (one) => seconds(one.throttledNanoseconds),
+  ],
+  [
+    gauge('container_memory_usage_bytes', 'Memory in use, including caches.', CGROUP),
+    (one) => one.memoryBytes,
+  ],
+  [gauge('container_memory_working_set_bytes', 'The working set.', CGROUP), (one) => one.workingSetBytes],
+  [gauge('container_memory_rss', 'Anonymous memory, in bytes.', CGROUP), (one) => one.rssBytes],
+  [gauge('container_memory_cache', 'The page cache, in bytes.', CGROUP), (one) => one.cacheBytes],
+  [
+    counter('container_oom_events_total', 'Processes that the OOM killer has killed.', CGROUP),
+    (one) => one.oomKills,
+  ],
+  [
+    gauge('container_last_seen', 'The time of the measurement.', CGROUP),
+    (one) => Math.round(one.atMs / 1000),
+  ],
 ];
 
-const INTERFACE = [
-  ['container_network_receive_bytes_total', 'Cumulative count of bytes received', 'rxBytes'],
-  ['container_network_receive_packets_total', 'Cumulative count of packets received', 'rxPackets'],
+const INTERFACE = [...CGROUP, 'interface'] as const;
+const NETWORK = [
+  ['rxBytes', counter('container_network_receive_bytes_total', 'Bytes received.', INTERFACE)],
+  ['rxPackets', counter('container_network_receive_packets_total', 'Packets received.', INTERFACE)],
+  ['rxErrors', counter('container_network_receive_errors_total', 'Errors while receiving.', INTERFACE)],
   [
-    'container_network_receive_errors_total',
-    'Cumulative count of errors encountered while receiving',
-    'rxErrors',
-  ],
-  [
-    'container_network_receive_packets_dropped_total',
-    'Cumulative count of packets dropped while receiving',
     'rxDropped',
+    counter('container_network_receive_packets_dropped_total', 'Incoming packets dropped.', INTERFACE),
   ],
-  ['container_network_transmit_bytes_total', 'Cumulative count of bytes transmitted', 'txBytes'],
-  ['container_network_transmit_packets_total', 'Cumulative count of packets transmitted', 'txPackets'],
+  ['txBytes', counter('container_network_transmit_bytes_total', 'Bytes sent.', INTERFACE)],
+  ['txPackets', counter('container_network_transmit_packets_total', 'Packets sent.', INTERFACE)],
+  ['txErrors', counter('container_network_transmit_errors_total', 'Errors while sending.', INTERFACE)],
   [
-    'container_network_transmit_errors_total',
-    'Cumulative count of errors encountered while transmitting',
-    'txErrors',
-  ],
-  [
-    'container_network_transmit_packets_dropped_total',
-    'Cumulative count of packets dropped while transmitting',
     'txDropped',
+    counter('container_network_transmit_packets_dropped_total', 'Outgoing packets dropped.', INTERFACE),
   ],
 ] as const;
 
+const START_TIME = gauge('container_start_time_seconds', 'The start time.', CGROUP);
+const MEMORY_LIMIT = gauge('container_spec_memory_limit_bytes', 'The memory limit, or 0.', CGROUP);
+const CPU_PERIOD = gauge(
+  'container_spec_cpu_period',
+  'The period of the CPU quota, in microseconds.',
+  CGROUP,
+);
+const CPU_QUOTA = gauge('container_spec_cpu_quota', 'The CPU quota, in microseconds.', CGROUP);
+const CORES = gauge('machine_cpu_cores', "The node's CPUs.");
+const MEMORY = gauge('machine_memory_bytes', "The node's memory.");
+const SCRAPE_ERROR = gauge('container_scrape_error', 'Always 0, because an error fails the scrape.');
+
+interface CadvisorFigures extends Figures {
+  readonly machine: { readonly cpu: number; readonly memoryBytes: number };
+  readonly sandboxes: readonly Pick<PodSandbox, 'id' | 'pod' | 'isReady'>[];
+}
+
 /**
- * Builds the metrics for `/metrics/cadvisor`. The `container` label is the container's name, or empty if the series describes a whole pod.
- * Series that describe the node have the `id` label `/`.
+ * Sets the metrics of `/metrics/cadvisor`. The `container` label is empty if the series describes a whole pod or
+ * its network. Series that describe the node have the `id` label `/`.
  */
-export function cadvisorMetrics(
-  node: Sample | undefined,
-  pods: readonly PodFigures[],
-  machine: { readonly cpu: number; readonly memoryBytes: number },
-): MetricFamily[] {
-  const rows = pods.flatMap(({ pod, containers }) => {
-    const place = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name };
-    const sum = sumOf(containers.map(({ sample }) => sample));
-    const each = containers.map((one) => ({ labels: labelsOf(pod, one), sample: one.sample }));
-    const whole = { container: '', id: `/kubepods/pod${pod.metadata.uid}`, image: '', name: '', ...place };
-    return sum === undefined ? [] : [{ labels: whole, sample: sum }, ...each];
-  });
+export function collectCadvisor(scrape: Metrics, { node, pods, machine, sandboxes }: CadvisorFigures): void {
+  const whole = { container: '', id: '/', image: '', name: '', namespace: '', pod: '' };
   if (node !== undefined) {
-    rows.unshift({
-      labels: { container: '', id: '/', image: '', name: '', namespace: '', pod: '' },
-      sample: node,
-    });
+    setUsage(scrape, whole, node);
+    setNetwork(scrape, whole, node);
   }
-  const counted = COUNTED.map(({ name, help, read, labels: more }) => {
-    const samples = rows.map(({ labels, sample }) => ({
-      labels: { ...labels, ...more },
-      value: read(sample),
-      atMs: sample.atMs,
-    }));
-    return family(name, help, samples);
-  });
-  const wholes = rows.filter(({ labels }) => labels.container === '');
-  const interfaces = INTERFACE.map(([name, help, field]) => {
-    const samples = wholes.flatMap(({ labels, sample: { network, atMs } }) =>
-      network.map((one) => ({ labels: { ...labels, interface: one.name }, value: one[field], atMs })),
+  for (const { pod, containers } of pods) {
+    const [first] = containers;
+    const sum = sumOf(containers.map(({ sample }) => sample));
+    if (first === undefined || sum === undefined) continue;
+    const id = podCgroupOf(pod);
+    const labels = { ...whole, id, ...placeOf(pod) };
+    setUsage(scrape, labels, { ...sum, ...first.sample.podThrottling });
+    // The network namespace belongs to the pause container.
+    const name = sandboxes.find((one) => one.isReady && one.pod.uid === pod.metadata.uid)?.id;
+    setNetwork(
+      scrape,
+      name === undefined ? labels : { ...labels, id: `${id}/${name}`, image: PAUSE_IMAGE, name },
+      sum,
     );
-    return family(name, help, samples);
-  });
-  return [
-    ...counted,
-    ...interfaces,
-    ...specMetrics(pods),
-    family('machine_cpu_cores', 'Number of logical CPU cores.', [{ value: machine.cpu }]),
-    family('machine_memory_bytes', 'Amount of memory installed on the machine.', [
-      { value: machine.memoryBytes },
-    ]),
-    family('container_scrape_error', '1 if there was an error while getting container metrics, 0 otherwise', [
-      { value: 0 },
-    ]),
-  ];
+    for (const container of containers) {
+      setUsage(scrape, containerLabels(pod, container), container.sample);
+      setSpec(scrape, containerLabels(pod, container), container);
+    }
+  }
+  scrape.set(CORES, {}, machine.cpu);
+  scrape.set(MEMORY, {}, machine.memoryBytes);
+  scrape.set(SCRAPE_ERROR, {}, 0);
 }
 
-function labelsOf({ metadata }: PodFigures['pod'], { name, id, image }: ContainerFigures, more = {}) {
-  return {
-    container: name,
-    id,
-    image,
-    name: id,
-    ...more,
-    namespace: metadata.namespace ?? '',
-    pod: metadata.name,
-  };
+function setUsage(scrape: Metrics, labels: CgroupLabels, sample: Sample): void {
+  scrape.set(CPU, { ...labels, cpu: 'total' }, seconds(sample.cpuNanoseconds), sample.atMs);
+  for (const [metric, read] of COUNTED) {
+    const value = read(sample);
+    if (value !== undefined) scrape.set(metric, labels, value, sample.atMs);
+  }
 }
 
-/** Returns a factory for gauges with one sample per container. A container is skipped if `read` returns undefined for it. */
-export function containerGauges(pods: readonly PodFigures[], moreLabels = {}) {
-  return (name: string, help: string, read: (one: ContainerFigures) => number | undefined): MetricFamily => {
-    const samples = pods.flatMap(({ pod, containers }) =>
-      containers.flatMap((one) => {
-        const value = read(one);
-        return value === undefined ? [] : [{ labels: labelsOf(pod, one, moreLabels), value }];
-      }),
-    );
-    return family(name, help, samples);
-  };
+function setNetwork(scrape: Metrics, labels: CgroupLabels, { network, atMs }: Sample): void {
+  for (const one of network)
+    for (const [field, metric] of NETWORK)
+      scrape.set(metric, { ...labels, interface: one.name }, one[field], atMs);
 }
 
-function specMetrics(pods: readonly PodFigures[]): MetricFamily[] {
-  const gauge = containerGauges(pods);
-  const limit = ({ spec }: ContainerFigures, name: string) => {
-    const quantity = spec.resources?.limits?.[name];
-    return quantity === undefined ? undefined : Number(parseQuantity(quantity).nanos) / 1e9;
-  };
-  return [
-    gauge(
-      'container_start_time_seconds',
-      'Start time of the container since unix epoch in seconds.',
-      ({ startedAtMs }) => startedAtMs / 1000,
-    ),
-    gauge(
-      'container_spec_memory_limit_bytes',
-      'Memory limit for the container.',
-      (one) => limit(one, 'memory') ?? 0,
-    ),
-    gauge('container_spec_cpu_period', 'CPU period of the container.', () => CPU_PERIOD_US),
-    gauge('container_spec_cpu_quota', 'CPU quota of the container.', (one) => {
-      const cores = limit(one, 'cpu');
-      return cores === undefined ? undefined : Math.round(cores * CPU_PERIOD_US);
-    }),
-  ];
+function setSpec(scrape: Metrics, labels: CgroupLabels, { spec, startedAtMs }: ContainerFigures): void {
+  const { cpu, memory = 0 } = spec.resources?.limits ?? {};
+  const amount = (quantity: string | number) => Number(parseQuantity(quantity).nanos) / 1e9;
+  scrape.set(START_TIME, labels, startedAtMs / 1000);
+  scrape.set(MEMORY_LIMIT, labels, amount(memory));
+  scrape.set(CPU_PERIOD, labels, CPU_PERIOD_US);
+  if (cpu !== undefined) scrape.set(CPU_QUOTA, labels, Math.round(amount(cpu) * CPU_PERIOD_US));
+}
+
+function placeOf({ metadata }: PodObject) {
+  return { namespace: metadata.namespace ?? '', pod: metadata.name };
+}
+
+/** Returns the pod's cgroup, relative to the node's. */
+function podCgroupOf(pod: PodObject): string {
+  return `/kubepods${QOS_FOLDERS[podQosClass(pod)]}/pod${pod.metadata.uid}`;
+}
+
+export function containerLabels(pod: PodObject, container: ContainerFigures): CgroupLabels {
+  const { name, id, image } = container;
+  return { container: name, id: `${podCgroupOf(pod)}/${id}`, image, name: id, ...placeOf(pod) };
 }

@@ -1,4 +1,4 @@
-import type { Clock, MetricFamily, MetricSample } from '@kubelab/component-base';
+import { type Clock, gauge, type Metric, type Metrics } from '@kubelab/component-base';
 import type { PodObject } from '../../core/types.ts';
 import type { UsageFigures, VolumeUsage } from '../../volumes/volume-usage.ts';
 
@@ -48,43 +48,28 @@ export class VolumeFigures {
     );
   }
 
-  async families(pods: readonly PodObject[]): Promise<MetricFamily[]> {
+  async collect(scrape: Metrics, pods: readonly PodObject[]): Promise<void> {
     const found = await this.of(pods);
-    // Deduplicate by claim, because pods that share a claim report the same volume.
-    const claims = new Map<
-      string,
-      { readonly labels: Record<string, string>; readonly volume: VolumeUsage }
-    >();
     for (const { metadata } of pods)
       for (const volume of found.get(metadata.uid)?.volumes ?? []) {
         if (volume.claim === undefined) continue;
-        const { namespace = '' } = metadata;
-        const labels = { namespace, persistentvolumeclaim: volume.claim };
-        claims.set(`${namespace}/${volume.claim}`, { labels, volume });
+        const labels = { namespace: metadata.namespace ?? '', persistentvolumeclaim: volume.claim };
+        for (const [field, metric] of STATS)
+          if (volume[field] !== undefined) scrape.set(metric, labels, Number(volume[field]));
       }
-    const families = FAMILIES.map(({ name, help, field }) => ({
-      name: `kubelet_volume_stats_${name}`,
-      help,
-      type: 'gauge' as const,
-      samples: [...claims.values()].flatMap(({ labels, volume }): MetricSample[] => {
-        const value = volume[field];
-        return value === undefined ? [] : [{ labels, value: Number(value) }];
-      }),
-    }));
-    return families.filter(({ samples }) => samples.length > 0);
   }
 }
 
-const FAMILIES: readonly { name: string; help: string; field: keyof UsageFigures }[] = [
-  { name: 'capacity_bytes', help: 'Capacity in bytes of the volume', field: 'capacityBytes' },
-  { name: 'available_bytes', help: 'Number of available bytes in the volume', field: 'availableBytes' },
-  { name: 'used_bytes', help: 'Number of used bytes in the volume', field: 'usedBytes' },
-  { name: 'inodes', help: 'Maximum number of inodes in the volume', field: 'inodes' },
-  { name: 'inodes_free', help: 'Number of free inodes in the volume', field: 'inodesFree' },
-  { name: 'inodes_used', help: 'Number of used inodes in the volume', field: 'inodesUsed' },
-  {
-    name: 'health_status_abnormal',
-    help: 'Abnormal volume health status. The count is either 1 or 0. 1 indicates the volume is unhealthy, 0 indicates volume is healthy',
-    field: 'isAbnormal',
-  },
+const CLAIM = ['namespace', 'persistentvolumeclaim'] as const;
+const STATS: readonly (readonly [keyof UsageFigures, Metric<'gauge', (typeof CLAIM)[number]>])[] = [
+  ['capacityBytes', gauge('kubelet_volume_stats_capacity_bytes', "The volume's capacity.", CLAIM)],
+  ['availableBytes', gauge('kubelet_volume_stats_available_bytes', 'Available bytes.', CLAIM)],
+  ['usedBytes', gauge('kubelet_volume_stats_used_bytes', 'Used bytes.', CLAIM)],
+  ['inodes', gauge('kubelet_volume_stats_inodes', 'The maximum number of inodes.', CLAIM)],
+  ['inodesFree', gauge('kubelet_volume_stats_inodes_free', 'Free inodes.', CLAIM)],
+  ['inodesUsed', gauge('kubelet_volume_stats_inodes_used', 'Used inodes.', CLAIM)],
+  [
+    'isAbnormal',
+    gauge('kubelet_volume_stats_health_status_abnormal', '1 if the volume is unhealthy.', CLAIM),
+  ],
 ];
