@@ -23,6 +23,8 @@ export interface Usage {
 /** How long a kubelet's summary is cached. Requests within this time share the result. */
 const KEPT_MS = 1_000;
 const TIMEOUT_MS = 4_000;
+/** `docker stats` takes two seconds to sample the lab's containers, and longer on a busy machine. */
+const MEMBERS_TIMEOUT_MS = 20_000;
 /** Limits concurrency. If a thousand kubelets were queried at once, most would time out. */
 const ASKED_MAX = 32;
 
@@ -45,34 +47,34 @@ export class UsageReader {
    * does not respond.
    */
   ofMembers(): Promise<Summary | undefined> {
-    return this.#shared('', () => this.#deps.kubelets.members);
+    return this.#shared('', () => this.#deps.kubelets.members, MEMBERS_TIMEOUT_MS);
   }
 
   /** Returns the node's usage summary, or undefined if its kubelet does not respond. */
   of(nodeName: string): Promise<Summary | undefined> {
-    return this.#shared(nodeName, () => kubeletOf(nodeName, this.#deps.lookup));
+    return this.#shared(nodeName, () => kubeletOf(nodeName, this.#deps.lookup), TIMEOUT_MS);
   }
 
-  #shared(key: string, find: () => KubeletAddress | undefined): Promise<Summary | undefined> {
+  #shared(
+    key: string,
+    find: () => KubeletAddress | undefined,
+    timeoutMs: number,
+  ): Promise<Summary | undefined> {
     const now = this.#deps.clock.monotonic();
     for (const [name, { atMs }] of this.#kept) if (now - atMs > KEPT_MS) this.#kept.delete(name);
     const kept = this.#kept.get(key);
     if (kept !== undefined) return kept.summary;
     const summary = this.#turns
-      .run(() => this.#read(find))
+      .run(() => this.#read(find, timeoutMs))
       .catch(harmless('a node that does not answer has no metrics, as in metrics-server'));
     this.#kept.set(key, { atMs: now, summary });
     return summary;
   }
 
-  async #read(find: () => KubeletAddress | undefined): Promise<Summary | undefined> {
+  async #read(find: () => KubeletAddress | undefined, timeoutMs: number): Promise<Summary | undefined> {
     const address = find();
     if (address === undefined) return undefined;
-    const response = await this.#deps.kubelets.get(
-      address,
-      '/stats/summary',
-      AbortSignal.timeout(TIMEOUT_MS),
-    );
+    const response = await this.#deps.kubelets.get(address, '/stats/summary', AbortSignal.timeout(timeoutMs));
     return JSON.parse((await buffer(response)).toString()) as Summary;
   }
 }
