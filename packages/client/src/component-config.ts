@@ -1,5 +1,6 @@
 /** Reads a component's `--config` file in Kubernetes' configuration format, as YAML or JSON. */
 import { createRequire } from 'node:module';
+import { mergePatch } from '@kubelab/api/merge-patch';
 import type { ConfigFile, FlagSpecs } from '@kubelab/component-base';
 import { withLineFeeds } from '@kubelab/component-base/text';
 import type * as Yaml from 'yaml';
@@ -22,7 +23,7 @@ export interface ConfigKind {
 
 /**
  * Returns a parser for a component's configuration file. In a file without a `kind`, the keys are flag names. In a file with a `kind`, only
- * the fields that correspond to flags are read.
+ * the fields that correspond to flags are read. A drop-in file is a JSON merge patch for the fields of `base`.
  */
 export function configReader({
   kind,
@@ -30,14 +31,16 @@ export function configReader({
   renamed,
   converted = {},
   check,
-}: ConfigKind): (text: string) => ConfigFile {
-  return (text) => {
-    const config = parsed(text);
-    if (config['kind'] === undefined) return { values: config, ignored: [] };
-    if (config['kind'] !== kind)
-      throw new Error(`its kind is ${JSON.stringify(config['kind'])}, not ${kind}`);
+}: ConfigKind): (text: string, base?: ConfigFile) => ConfigFile {
+  return (text, base) => {
+    const own = parsed(text);
+    if (own['kind'] === undefined && base === undefined) return { values: own, ignored: [], flagValues: own };
+    if (own['kind'] !== kind)
+      throw new Error(`its kind is ${JSON.stringify(own['kind']) ?? 'missing'}, not ${kind}`);
+    const config = mergePatch(base?.fields ?? {}, own);
     check?.(config);
-    const values: Record<string, unknown> = {};
+    // A file of flag names has no fields to merge with, so drop-in files override its values.
+    const values: Record<string, unknown> = { ...base?.flagValues };
     const ignored: string[] = [];
     const keys: Record<string, string> = {};
     const take = (path: string, value: unknown): void => {
@@ -53,7 +56,7 @@ export function configReader({
     };
     for (const [field, value] of Object.entries(config))
       if (field !== 'kind' && field !== 'apiVersion') take(field, value);
-    return { values, ignored, keys };
+    return { values, ignored, keys, fields: config, flagValues: base?.flagValues };
   };
 }
 

@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { SharedStateError } from './assert.ts';
 import type { Clock } from './clock.ts';
 import { errorMessage } from './errors.ts';
@@ -56,7 +57,9 @@ export interface ComponentOptions<S extends FlagSpecs> {
   /** Creates the component's logger. The default writes JSON lines to stderr, including debug lines at `--v=4` and higher. */
   logger?(flags: Flags<S>): Logger;
   /** Parses the contents of the `--config` file. The default parses JSON with flag names as keys. */
-  readonly readConfig?: (text: string) => ConfigFile;
+  readonly readConfig?: (text: string, base?: ConfigFile) => ConfigFile;
+  /** If true, `readConfig` is also called for each drop-in file in `--config-dir`, with the result so far. */
+  readonly hasDropIns?: boolean;
   /**
    * A custom argument parser, for components such as etcd whose flag syntax differs from that of Kubernetes. If it returns undefined, the
    * default parser is used.
@@ -88,6 +91,10 @@ export interface ConfigFile {
   readonly ignored: readonly string[];
   /** The key in the file for each flag name, if the two differ. */
   readonly keys?: Readonly<Record<string, string>>;
+  /** The content of an upstream configuration file, into which drop-in files are merged. */
+  readonly fields?: Readonly<Record<string, unknown>>;
+  /** The content of a file that maps flag names to values. */
+  readonly flagValues?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** Matches the errors about one flag, and captures the invalid value, the flag's name and the reason. An unknown flag has no reason. */
@@ -222,20 +229,23 @@ function usualArguments<S extends FlagSpecs>(
 }
 
 function readFlags<S extends FlagSpecs>(
-  { name, flags: own, readConfig = readJson }: ComponentOptions<S>,
+  { name, flags: own, readConfig = readJson, hasDropIns }: ComponentOptions<S>,
   argv: readonly string[],
   env: Surroundings['env'],
 ) {
-  const configAt = argv.findIndex((arg) => arg === '--config' || arg.startsWith('--config='));
-  const path = configAt < 0 ? undefined : (argv[configAt]?.split(/=(.*)/s)[1] ?? argv[configAt + 1]);
   // A component that declares its own `config` flag reads that file itself, in upstream's configuration format.
+  const path = Object.hasOwn(own, 'config') ? undefined : argumentOf(argv, '--config');
+  const folder = hasDropIns === true ? argumentOf(argv, '--config-dir') : undefined;
+  const main = path === undefined ? { values: {}, ignored: [] } : readConfigFile(name, path, readConfig);
+  const dropIns = folder ? dropInFiles(folder) : [];
   const {
     values: file,
     ignored,
     keys,
-  }: ConfigFile = path === undefined || Object.hasOwn(own, 'config')
-    ? { values: {}, ignored: [] }
-    : readConfigFile(name, path, readConfig);
+  } = dropIns.reduce<ConfigFile>(
+    (base, dropIn) => readConfigFile(name, dropIn, (text) => readConfig(text, base)),
+    main,
+  );
   const envPrefix = `KUBELAB_${name.replaceAll('-', '_').toUpperCase()}`;
   const blameFile = (error: unknown): unknown => {
     const [, value, flag = '', why] = FLAG_ERROR.exec(errorMessage(error)) ?? [];
@@ -245,7 +255,7 @@ function readFlags<S extends FlagSpecs>(
     const key = keys?.[flag] ?? flag;
     const problem = value === undefined ? `${key}: ${why}` : `invalid value ${value} for ${key}: ${why}`;
     return new UsageError(
-      `${path}: ${why === undefined ? `unknown key "${key}"` : problem}`,
+      `${[path ?? [], ...dropIns].flat().join(' or ')}: ${why === undefined ? `unknown key "${key}"` : problem}`,
       'correct the file',
     );
   };
@@ -255,6 +265,22 @@ function readFlags<S extends FlagSpecs>(
   } catch (error) {
     throw blameFile(error);
   }
+}
+
+function argumentOf(argv: readonly string[], flag: string): string | undefined {
+  const at = argv.findIndex((arg) => arg.split('=')[0] === flag);
+  return at < 0 ? undefined : (argv[at]?.split(/=(.*)/s)[1] ?? argv[at + 1]);
+}
+
+/** Lists the `.conf` files in a folder and its subfolders, sorted by name at each level. */
+function dropInFiles(folder: string): string[] {
+  return readdirSync(folder, { withFileTypes: true })
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .flatMap((entry) => {
+      const path = join(folder, entry.name);
+      if (entry.isDirectory()) return dropInFiles(path);
+      return path.endsWith('.conf') ? path : [];
+    });
 }
 
 function readConfigFile(component: string, path: string, read: (text: string) => ConfigFile): ConfigFile {

@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { parseFlags } from '@kubelab/component-base';
+import { parseFlags, startMember } from '@kubelab/component-base';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { kubeletConfiguration, readKubeletConfig } from './config-file.ts';
-import { kubeletFlags } from './flags.ts';
+import { type KubeletFlags, kubeletFlags } from './flags.ts';
 import { evictionThresholds } from './machine/node-facts.ts';
+import { kubelet } from './member.ts';
 import { parseTaints } from './node/node-reporter.ts';
 
 test('a KubeletConfiguration is mapped to flags, and unsupported fields are reported', () => {
@@ -50,6 +55,41 @@ test('a config file without a kind is read as flags; a wrong kind or disabled we
     () => readKubeletConfig('kind: KubeletConfiguration\nauthentication: {webhook: {enabled: false}}'),
     /cannot be false/,
   );
+});
+
+test('the files of --config-dir are merged into --config in name order, and flags override them', async (t) => {
+  const root = mkdtempSync(join(tmpdir(), 'drop-ins-'));
+  t.after(() => removeTree(root));
+  const write = (name: string, text: string, kind = 'kind: KubeletConfiguration\n') => {
+    mkdirSync(dirname(join(root, name)), { recursive: true });
+    writeFileSync(join(root, name), kind + text);
+  };
+  const read = async (...more: string[]) => {
+    let flags: KubeletFlags | undefined;
+    const argv = ['--kubeconfig=k', '--node-ip=10.0.0.1', '--client-ca-file=ca', '--config-dir', `${root}/d`];
+    await startMember({ ...kubelet, start: async (context) => void (flags = context.flags) }, [
+      ...argv,
+      ...more,
+    ]);
+    return flags;
+  };
+  await assert.rejects(read(), /ENOENT/);
+  write('main.yaml', 'port: 1\nclusterDNS: [10.0.0.2]\nkubeReserved: {cpu: 1, memory: 1Gi, pid: 5}');
+  write('d/10.conf', 'maxPods: 10\nclusterDNS: [10.0.0.3]\nclusterDomain: drop.in');
+  write('d/20/a.conf', 'maxPods: 20\nkubeReserved: {cpu: 2, pid: null}');
+  write('d/30.conf.bak', 'maxPods: 30');
+  const config = `--config=${root}/main.yaml`;
+  assert.partialDeepStrictEqual(await read(), { 'max-pods': 20 });
+  const merged = await read(config, '--cluster-domain=flag');
+  assert.partialDeepStrictEqual(merged, { port: 1, 'max-pods': 20, 'cluster-domain': 'flag' });
+  assert.deepEqual(merged?.['cluster-dns'], ['10.0.0.3']);
+  assert.deepEqual(merged['kube-reserved'], ['cpu=2', 'memory=1Gi']);
+  write('main.yaml', 'port: 2\nmax-pods: 5', '');
+  assert.partialDeepStrictEqual(await read(config), { port: 2, 'max-pods': 20 });
+  write('d/40.conf', 'maxPods: many');
+  await assert.rejects(read(), /40\.conf: invalid value "many" for maxPods/);
+  write('d/40.conf', 'maxPods: 40', '');
+  await assert.rejects(read(), /40\.conf, error: its kind is missing/);
 });
 
 test("/configz shows the kubelet's flags as KubeletConfiguration fields, and omits secret header values", () => {

@@ -15,6 +15,11 @@ export interface KubeletFlagSpec extends FlagSpec {
 }
 
 export const kubeletFlags = {
+  'config-dir': {
+    type: 'string',
+    description: 'a folder of KubeletConfiguration files, named *.conf, that override --config in name order',
+  },
+
   // The node and its Node object
   'hostname-override': { type: 'string', description: 'the name of the Node; by default the host name' },
   'node-ip': {

@@ -28,6 +28,7 @@ export const kubelet: Member = {
   flags: kubeletFlags,
   survivesErrors: true,
   readConfig: readKubeletConfig,
+  hasDropIns: true,
   readArguments: async (argv) =>
     argv.includes('--version') ? `Kubernetes ${KUBERNETES_VERSION}\n` : undefined,
   start,
