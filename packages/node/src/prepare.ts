@@ -61,8 +61,10 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   await bind(plugins, PLUGIN_DIR).catch((error: unknown) => {
     log.error('could not mount /var/lib/kubelet, which volume drivers need', { err: errorMessage(error) });
   });
-  if (flags.cni === 'none' && flags.init !== 'systemd')
-    await bind(await ownMachineId(flags['data-dir']), '/etc/machine-id');
+  if (flags.init !== 'systemd')
+    await bind(await ownMachineId(flags['data-dir']), '/etc/machine-id').catch((error: unknown) => {
+      log.warn('could not give the node its own machine ID', { err: errorMessage(error) });
+    });
   // Enables mount propagation for pods that request it. This affects only the node.
   await run('mount', ['--make-rshared', '/']).catch((error: unknown) => {
     log.debug('could not enable mount propagation', { err: errorMessage(error) });
@@ -108,7 +110,8 @@ export async function chooseIptables(): Promise<void> {
 }
 
 /**
- * Returns the file with the node's machine ID, and creates it if needed. Some CNI plugins, such as Weave Net, tell nodes apart by this ID.
+ * Returns the file with the node's machine ID, and creates it if needed. Node agents mount this file, and
+ * some CNI plugins, such as Weave Net, tell nodes apart by it.
  */
 export async function ownMachineId(dataDir: string): Promise<string> {
   const path = join(dataDir, 'machine-id');
