@@ -16,6 +16,14 @@ const ENGINE_PATHS = [
 ];
 
 /**
+ * Whether this is the folder of Docker's container logs, which many log collectors mount besides `/var/log`.
+ * A pod gets an empty folder in its place, as on a node without Docker.
+ */
+export function isDockerLogFolder(path: string): boolean {
+  return resolve(path) === '/var/lib/docker/containers';
+}
+
+/**
  * Protects paths that no pod may access: container engine sockets and kubelab's own folders.
  * Invariants
  *   HOSTPATH-1  only the real path is mounted, and never one inside a protected path; protected paths below it are hidden

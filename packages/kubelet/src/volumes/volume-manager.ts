@@ -19,7 +19,7 @@ import { hasPayload, type Payload, writeAtomically } from './atomic-writer.ts';
 import { type ClaimedVolumesOptions, setUpClaimedVolume } from './claimed-volumes.ts';
 import { unservedSource } from './claims.ts';
 import { missingDriver } from './driver-volumes.ts';
-import { contains, setUpHostPath } from './host-path.ts';
+import { contains, isDockerLogFolder, setUpHostPath } from './host-path.ts';
 import { unpackImage } from './image-volume.ts';
 import { cleanFolders } from './lab-volumes.ts';
 import { LocalDevices } from './local-devices.ts';
@@ -162,6 +162,11 @@ export class VolumeManager {
     const { csi, guard, nfs, replaceHostPath } = this.#options;
     if (volume.hostPath !== undefined && replaceHostPath !== undefined)
       return { path: await replaceHostPath(pod.metadata.uid, volume.name) };
+    if (volume.hostPath !== undefined && isDockerLogFolder(volume.hostPath.path)) {
+      const path = this.#folderOf(pod, volume);
+      await mkdir(path, { recursive: true });
+      return { path };
+    }
     if (volume.hostPath !== undefined)
       return { path: await setUpHostPath(volume.hostPath, guard), hostPathType: volume.hostPath.type ?? '' };
     const claimName = claimNameOf(pod, volume);

@@ -299,6 +299,16 @@ describe('a pod’s volumes', () => {
     assert.deepEqual(await readdir(covers[0]?.hostPath ?? ''), []);
   });
 
+  test('HOSTPATH-1 a log collector gets an empty folder for Docker’s logs, but no other folder of the engine', async () => {
+    const mounting = (name: string, path: string) => pod({ volumes: [{ name, hostPath: { path } }] });
+    const wanted = mounting('logs', '/var/lib/docker/containers/');
+    const container = { name: 'web', volumeMounts: [{ name: 'logs', mountPath: '/logs' }] };
+    const [mount] = await volumes.mounts(wanted, container, await volumes.setUp(wanted), (text) => text);
+    assert.ok(mount !== undefined && mount.hostPath.startsWith(folder));
+    assert.deepEqual(await readdir(mount.hostPath), []);
+    await assert.rejects(volumes.setUp(mounting('all', '/var/lib/docker/containers/..')), /is not allowed/);
+  });
+
   test('an image volume holds the files of its image, read-only', async () => {
     const wanted = pod({ volumes: [{ name: 'files', image: { reference: 'files:1' } }] });
     const paths = await volumes.setUp(wanted);
