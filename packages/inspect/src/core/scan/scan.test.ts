@@ -1,130 +1,29 @@
 /** The cases that need real containers are in tests/why/why-scan.long.test.ts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseLabelSelector } from '@kubelab/api/labels';
-import { parseApiPath } from '../api-path.ts';
+import {
+  ago,
+  app,
+  calls,
+  cluster,
+  CRASHED,
+  declares,
+  exit,
+  make,
+  NOW,
+  ready,
+} from '../../testing/fake-cluster.ts';
 import { diagnose } from '../why/explain.ts';
 import { gather } from '../why/gather.ts';
-import {
-  BUDGETS,
-  DEPLOYMENTS,
-  EVENTS,
-  type Kind,
-  NAMESPACES,
-  NODES,
-  PODS,
-  type Read,
-  REPLICA_SETS,
-  SERVICES,
-  SLICES,
-} from '../why/kinds.ts';
+import { BUDGETS, DEPLOYMENTS, EVENTS, NODES } from '../why/kinds.ts';
 import { renderScan } from './report.ts';
 import { scan } from './scan.ts';
-
-const NOW = Date.parse('2026-01-01T01:00:00Z');
-const ago = (seconds: number) => new Date(NOW - seconds * 1000).toISOString();
-const ready = (status = 'True') => ({ conditions: [{ type: 'Ready', status }] });
-
-function make(kind: Kind, name: string, fields: object = {}, metadata: object = {}) {
-  const namespace = [NODES, NAMESPACES].includes(kind) ? undefined : 'n';
-  const defaults = { name, namespace, uid: kind.kind + name, creationTimestamp: ago(900), labels: {} };
-  return { kind, metadata: { ...defaults, ...metadata }, ...fields };
-}
-
-/** A Deployment with three pods and a Service. */
-function app(name: string, { container = {}, status = {}, service = {}, nodeName = 'up' } = {}) {
-  const labels = { app: name };
-  const of = (kind: string) => ({
-    labels,
-    ownerReferences: [{ kind, name, uid: kind + name, controller: true }],
-  });
-  const own = {
-    name: 'c',
-    ready: true,
-    restartCount: 0,
-    state: { running: { startedAt: ago(300) } },
-    ...status,
-  };
-  const pod = {
-    spec: { nodeName, restartPolicy: 'Always', containers: [{ name: 'c', ...container }] },
-    status: {
-      ...ready(own.ready ? 'True' : 'False'),
-      podIPs: [{ ip: '10.0.0.1' }],
-      containerStatuses: [own],
-    },
-  };
-  const counts = { replicas: 3, updatedReplicas: 3, availableReplicas: own.ready ? 3 : 0 };
-  const slice = { ports: [{}], endpoints: [{ conditions: { ready: own.ready } }] };
-  return [
-    make(DEPLOYMENTS, name, { spec: { replicas: 3, selector: { matchLabels: labels } }, status: counts }),
-    make(REPLICA_SETS, name, {}, of('Deployment')),
-    ...[0, 1, 2].map((index) => make(PODS, `${name}-${index}`, pod, of('ReplicaSet'))),
-    make(SERVICES, name, {
-      spec: { clusterIP: '10.96.0.9', selector: labels, ports: [{ port: 80 }], ...service },
-    }),
-    make(SLICES, name, slice, { labels: { 'kubernetes.io/service-name': name } }),
-  ];
-}
-
-function cluster(
-  objects: readonly ReturnType<typeof make>[],
-  { log = '', address = '0.0.0.0', ports = [80], forbidden = /^$/ } = {},
-) {
-  const all = [make(NAMESPACES, 'n'), make(NODES, 'up', { status: ready() }), ...objects];
-  const paths: string[] = [];
-  const discovered = (...kinds: Kind[]) => ({
-    resources: kinds.map(({ resource, kind }) => ({
-      name: resource,
-      kind,
-      namespaced: true,
-      verbs: ['list'],
-    })),
-  });
-  const apps = { groupVersion: 'apps/v1', version: 'v1' };
-  const discovery: Record<string, object> = {
-    '/apis': { groups: [{ name: 'apps', versions: [apps], preferredVersion: apps }] },
-    '/api/v1': discovered(PODS, SERVICES),
-    '/apis/apps/v1': discovered(DEPLOYMENTS, REPLICA_SETS),
-  };
-  const read = (async (path: string) => {
-    paths.push(path);
-    if (forbidden.test(path)) throw new Error('forbidden');
-    const { pathname, searchParams } = new URL(path, 'https://api');
-    const { resource, namespace, name, subresource } = parseApiPath(pathname) ?? {};
-    if (resource === undefined) return discovery[pathname];
-    if (subresource === 'log') return log;
-    if (subresource !== undefined)
-      return { sockets: ports.map((port) => ({ protocol: 'TCP', address, port })) };
-    const selector = parseLabelSelector(searchParams.get('labelSelector') ?? '');
-    const named = name ?? searchParams.get('fieldSelector')?.split('=')[1];
-    const items = all.filter(
-      ({ kind, metadata }) =>
-        kind.resource === resource &&
-        [undefined, metadata.namespace].includes(namespace) &&
-        [undefined, metadata.name].includes(named) &&
-        selector.matches(metadata.labels),
-    );
-    return name === undefined ? { items } : items[0];
-  }) as Read;
-  const readText = async (path: string) => {
-    const body = await read(path);
-    return typeof body === 'string' ? body : JSON.stringify(body);
-  };
-  return { read, readText, paths };
-}
 
 async function scanned(...given: Parameters<typeof cluster>): Promise<string> {
   const { read, readText } = cluster(...given);
   const found = await scan(read, 'n', NOW, readText);
   return `${found.outcome}: ${renderScan(found)}`;
 }
-
-const exit = (seconds: number) => ({
-  terminated: { reason: 'Error', exitCode: 1, startedAt: ago(seconds + 1), finishedAt: ago(seconds) },
-});
-const CRASHED = { ready: false, restartCount: 3, state: exit(5) };
-const calls = (value: string, name = 'DB_URL') => ({ env: [{ name, value }] });
-const declares = (...ports: number[]) => ({ ports: ports.map((containerPort) => ({ containerPort })) });
 
 test('SCAN-1 a dead node is one finding, and comes first', async () => {
   const stranded = 'bcdefghijk'

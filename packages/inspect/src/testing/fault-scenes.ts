@@ -1,0 +1,288 @@
+/** Faults, and states that only look like faults. */
+import { MEMBERS_SCHEDULER } from '@kubelab/api/pods';
+import * as kinds from '../core/why/kinds.ts';
+import { autoscaler, avoiding, updated } from './advice-scenes.ts';
+import { tlsSecret } from './certificates.ts';
+import {
+  ago,
+  app,
+  calls,
+  conditions,
+  CRASHED,
+  declares,
+  event,
+  exit,
+  make,
+  node,
+  owned,
+  ready,
+} from './fake-cluster.ts';
+import { ingress, kind, one, policy, type Scene, scene, waiting } from './scene.ts';
+
+const { CONFIG_MAPS, JOBS, NAMESPACES, PODS, SECRETS, SERVICES, SLICES, STATEFUL_SETS } = kinds;
+
+/** A pod whose log has `line` at these times, each followed by a line that is not an error. */
+const logs = (line: string, ...secondsAgo: number[]) => ({
+  log: secondsAgo.map((seconds) => `${ago(seconds)} ${line}\n${ago(seconds)} waiting\n`).join(''),
+});
+const EVERY_20_S = [95, 75, 55, 35, 15];
+const pulling = (message: string, spec = {}) =>
+  scene(
+    'Pod/a-0',
+    one('a', { container: { image: 'r.test/a:1' }, status: waiting('ErrImagePull', message), spec }),
+  );
+const PROFILE = {
+  securityContext: { seccompProfile: { type: 'Localhost', localhostProfile: 'strict.json' } },
+};
+const notStarted = (message: string) =>
+  scene(
+    'Pod/a-0',
+    one('a', { spec: PROFILE, status: { ...CRASHED, state: exit(5, { reason: 'StartError', message }) } }),
+  );
+const front = (url = 'http://a') => one('front', { container: calls(url) });
+const ports = (...all: object[]) => ({ ports: all });
+const DNS_RULE = { ports: [{ protocol: 'UDP', port: 53 }] };
+const fromNamespace = (matchLabels: object) =>
+  scene(
+    'front-0 --to http://a',
+    front(),
+    one('a'),
+    policy('a', { ingress: [{ from: [{ namespaceSelector: { matchLabels } }] }] }),
+  );
+const running = { ready: true, restartCount: 0, state: { running: { startedAt: ago(600) } } };
+const job = (...containerStatuses: { name: string; ready: boolean }[]) =>
+  scene(
+    'Job/j',
+    make(JOBS, 'j', { spec: { completions: 5 }, status: { succeeded: 1, startTime: ago(600) } }),
+    make(
+      PODS,
+      'j-0',
+      {
+        spec: {
+          nodeName: 'up',
+          restartPolicy: 'Never',
+          containers: containerStatuses.map(({ name }) => ({ name })),
+        },
+        status: {
+          phase: 'Running',
+          ...ready(containerStatuses.length > 1 ? 'False' : 'True'),
+          containerStatuses,
+        },
+      },
+      owned('Job', 'j'),
+    ),
+  );
+const edited = (seconds: number) => ({ managedFields: [{ manager: 'kubectl-edit', time: ago(seconds) }] });
+const settings = { envFrom: [{ configMapRef: { name: 'settings' } }] };
+const THINGS = kind('a.test', 'things', 'Thing');
+const leaving = { deletionTimestamp: ago(200), finalizers: ['a.test/cleanup'] };
+const failure = (message: string) => ({ status: conditions('ReplicaFailure', 'True', { message }) });
+const denied = (message: string) =>
+  scene('Deployment/a', make(kinds.DEPLOYMENTS, 'a', { spec: { replicas: 1 }, ...failure(message) }));
+
+export const FAULT_SCENES: Record<string, Scene> = {
+  'a working application': scene('front-0 --to http://a', front(), one('a')),
+  'a crash': scene('Service/a', one('a', { status: CRASHED, pod: logs('panic: no config', 6) })),
+  'a crash after a new image': updated,
+  'a crash after a ConfigMap was edited': scene(
+    'Deployment/a',
+    one('a', { status: CRASHED, container: settings }),
+    [make(CONFIG_MAPS, 'settings', {}, edited(130)), event('a-0', 'BackOff', 'Back-off restarting')],
+  ),
+  'a crash long after a ConfigMap was edited': scene(
+    'Deployment/a',
+    one('a', { status: CRASHED, container: settings }),
+    make(CONFIG_MAPS, 'settings', {}, { creationTimestamp: ago(9000), ...edited(8000) }),
+  ),
+  'too little memory': scene(
+    'Pod/a-0',
+    one('a', { status: { ...CRASHED, state: exit(5, { reason: 'OOMKilled' }) } }),
+  ),
+  'a command that does not exist': notStarted('exec: "serve": executable file not found in $PATH'),
+  'a seccomp profile that denies everything': notStarted(
+    'OCI runtime start failed: cannot start a stopped container',
+  ),
+  'a seccomp profile that does not exist': scene(
+    'Pod/a-0',
+    one('a', {
+      spec: PROFILE,
+      status: waiting(
+        'CreateContainerError',
+        'cannot load seccomp profile "strict.json": no such file or directory',
+      ),
+    }),
+  ),
+  'a denied pull without a pull secret': pulling('denied'),
+  'a denied pull with a pull secret': pulling('403 Forbidden', { imagePullSecrets: [{ name: 'login' }] }),
+  'a registry with an unknown CA': pulling('x509: certificate signed by unknown authority'),
+  'a node that is down': scene(
+    'Deployment/a',
+    one('a', { status: { ready: false } }),
+    node('up', {}, 'Unknown'),
+  ),
+  'anti-affinity to another workload': avoiding('b'),
+  'a webhook that denies pods': denied('admission webhook "w.test" denied the request'),
+  'a policy that denies pods': denied("ValidatingAdmissionPolicy 'v' with binding 'b' denied request"),
+  'pods that violate Pod Security': denied('violates PodSecurity "restricted:latest": runAsNonRoot != true'),
+  'an error every 20 seconds': scene(
+    'Deployment/a',
+    one('a', { pod: logs('ERROR cannot save', ...EVERY_20_S) }),
+  ),
+  'errors in one replica': scene(
+    'Pod/a-2',
+    app('a'),
+    make(PODS, 'a-2', logs('ERROR cannot save', ...EVERY_20_S)),
+  ),
+  'errors that have stopped': scene(
+    'Deployment/a',
+    one('a', { pod: logs('connection refused', 299, 297, 295) }),
+  ),
+  'lines that only resemble errors': scene(
+    'Deployment/a',
+    one('a', { pod: logs('synced failed=0 error=nil', ...EVERY_20_S) }),
+  ),
+  'errors in a client and in its server': scene(
+    'Pod/front-0',
+    one('front', { pod: logs('GET http://store:80/ failed', ...EVERY_20_S) }),
+    one('store', { pod: logs('ERROR disk is full', ...EVERY_20_S) }),
+  ),
+  'a Forbidden error every 20 seconds': scene(
+    'Pod/a-0',
+    one('a', {
+      pod: logs(
+        'forbidden: User "system:serviceaccount:n:a" cannot get resource "configmaps" in API group ""',
+        ...EVERY_20_S,
+      ),
+    }),
+  ),
+  'a ready pod that keeps failing a probe': scene(
+    'Pod/a-0',
+    one('a'),
+    event('a-0', 'Unhealthy', 'Liveness probe failed: statuscode: 500', { count: 9 }),
+  ),
+  'a probe that failed during the start': scene(
+    'Pod/a-0',
+    one('a'),
+    make(PODS, 'a-0', { status: conditions('Ready', 'True', { lastTransitionTime: ago(20) }) }),
+    event('a-0', 'Unhealthy', 'Readiness probe failed', {
+      count: 9,
+      firstTimestamp: ago(299),
+      lastTimestamp: ago(25),
+    }),
+  ),
+  'a Secret that is stuck in Terminating': scene('Secret/s', make(SECRETS, 's', {}, leaving)),
+  'a namespace that is stuck in Terminating': scene(
+    'Namespace/old',
+    make(NAMESPACES, 'old', { spec: { finalizers: ['a.test/cleanup'] } }, { ...leaving, finalizers: [] }),
+  ),
+  'a custom resource that is degraded': scene(
+    'Thing/t',
+    make(THINGS, 't', { status: conditions('Degraded') }),
+  ),
+  'a custom resource with a Warning event': scene(
+    'Thing/t',
+    make(THINGS, 't'),
+    event('t', 'NoDatabase', 'not found', { involvedObject: { kind: 'Thing', name: 't' } }),
+  ),
+  'a call to a Service for another protocol': scene(
+    'front-0 --to http://a',
+    front(),
+    one('a', {
+      service: ports({ port: 80, protocol: 'UDP' }, { name: 'b', port: 81 }),
+      pod: { listens: [81] },
+    }),
+  ),
+  'a call to the port of a headless Service': scene(
+    'front-0 --to http://a',
+    front(),
+    one('a', {
+      service: { clusterIP: 'None', ...ports({ port: 80, targetPort: 8080 }) },
+      pod: { listens: [8080] },
+    }),
+  ),
+  'a call to a Service that only serves another node': scene(
+    'front-0 --to http://a',
+    [...front(), node('far')],
+    one('a', { nodeName: 'far', service: { internalTrafficPolicy: 'Local' } }),
+  ),
+  'a call to a Service that does not exist': scene('front-0 --to http://tracing', front('http://tracing')),
+  'a call to localhost': scene('front-0 --to http://localhost:5432', front('http://localhost:5432')),
+  'a call to a workload with 0 replicas': scene('front-0 --to http://a', front(), one('a', { replicas: 0 })),
+  'an idle workload with a Service': scene('Service/a', one('a', { replicas: 0 })),
+  'an idle workload with a Service and an autoscaler': scene(
+    'HorizontalPodAutoscaler/a',
+    one('a', { replicas: 0 }),
+    autoscaler({ type: 'ScalingActive', status: 'False', reason: 'ScalingDisabled' }),
+  ),
+  'a cordoned node': scene('Node/up', one('a'), node('up', { unschedulable: true })),
+  'a certificate for another name': scene(
+    '--to https://a.test',
+    [...one('a'), tlsSecret('t', 'foreign')],
+    ingress({ tls: [{ secretName: 't', hosts: ['a.test'] }] }),
+  ),
+  'a valid certificate': scene(
+    '--to https://a.test',
+    [...one('a'), tlsSecret('t')],
+    ingress({ tls: [{ secretName: 't', hosts: ['a.test'] }] }),
+  ),
+  'a program that opens only its metrics port': scene(
+    'front-0 --to http://a',
+    one('front'),
+    one('a', { container: declares(80, 9100), pod: { listens: [9100] } }),
+  ),
+  'a wrong targetPort, and only a metrics port is open': scene(
+    'Service/a',
+    one('a', { container: ports({ name: 'metrics', containerPort: 9100 }), pod: { listens: [9100] } }),
+  ),
+  'a program that opens no port': scene(
+    'Service/a',
+    one('a', { container: declares(80), pod: { listens: [] } }),
+  ),
+  'a second workload behind a Service that listens elsewhere': scene(
+    'Service/a',
+    [...one('a'), ...one('canary', { pod: { listens: [8080] } }).slice(0, 3)],
+    make(PODS, 'canary-0', {}, { labels: { app: 'a' }, creationTimestamp: ago(400) }),
+    make(kinds.DEPLOYMENTS, 'canary', { spec: { selector: { matchLabels: { app: 'a' } } } }),
+    make(kinds.REPLICA_SETS, 'canary', {}, { labels: { app: 'a' } }),
+  ),
+  'a Service whose ready pod is on no known node': scene(
+    'Service/a',
+    one('a', { nodeName: 'control-plane' }).slice(2),
+    make(PODS, 'a-0', { spec: { schedulerName: MEMBERS_SCHEDULER } }, { ownerReferences: [] }),
+    make(SLICES, 'a', { endpoints: [] }),
+  ),
+  'a container that outlives the other one': job(
+    { name: 'work', ...running, ready: false, ...{ state: exit(500, { reason: 'Completed', exitCode: 0 }) } },
+    { name: 'proxy', ...running },
+  ),
+  'a Job that has run for a long time': job({ name: 'work', ...running }),
+  "an ipBlock with a Service's address": scene(
+    'front-0 --to http://a',
+    [
+      ...front(),
+      ...one('a'),
+      make(SERVICES, 'a', { spec: { clusterIP: '10.96.7.7', clusterIPs: ['10.96.7.7'] } }),
+    ],
+    policy('front', {
+      policyTypes: ['Egress'],
+      egress: [DNS_RULE, { to: [{ ipBlock: { cidr: '10.96.7.7/32' } }], ports: [{ port: 80 }] }],
+    }),
+  ),
+  'a policy that needs a label that the namespace lacks': fromNamespace({ team: 'shop' }),
+  "a policy that takes a label for the namespace's name": fromNamespace({ name: 'n' }),
+  "a policy with a mistake in the client's label": scene(
+    'front-0 --to http://a',
+    [...front(), ...one('a')],
+    policy('a', { ingress: [{ from: [{ podSelector: { matchLabels: { app: 'frontend' } } }] }] }),
+  ),
+  'a StatefulSet that names another Service': scene(
+    'front-0 --to http://a-0.a',
+    front('http://a-0.a'),
+    one('a', { service: { clusterIP: 'None' }, spec: { hostname: 'a-0', subdomain: 'a-headless' } }).slice(2),
+    make(PODS, 'a-0', {}, owned('StatefulSet', 'a')),
+    make(STATEFUL_SETS, 'a', {
+      spec: { replicas: 1, serviceName: 'a-headless' },
+      status: { replicas: 1, updatedReplicas: 1, availableReplicas: 1 },
+    }),
+  ),
+};
