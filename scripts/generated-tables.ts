@@ -3,6 +3,7 @@ import { definitionNames, definitionOf } from '@kubelab/api/server';
 import { type Feature, FEATURE_GAPS, KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
 import { parse } from 'yaml';
 import { conditionText, GAPS } from '../packages/apiserver/src/unimplemented/gaps.ts';
+import { CAUSES, SEVERITIES } from '../packages/inspect/src/core/why/causes.ts';
 import { read } from './excerpts.ts';
 import { flagReference } from './flag-reference.ts';
 import { metricReference } from './metric-reference.ts';
@@ -72,6 +73,14 @@ const TABLES: Readonly<Record<string, () => Rows | string>> = {
   'fields-stored-for-others': () => listedAs('stored-for-others'),
   'fields-unused-upstream': () => listedAs('unused-upstream'),
   metrics: metricReference,
+  'why-causes': () => [
+    ['Cause', 'Meaning', 'In a scan'],
+    ...Object.entries(CAUSES).map(([name, { meaning, severity, noteFor }]) => [
+      codes([name]),
+      meaning,
+      SEVERITIES[severity] + (noteFor === undefined ? '' : `; note for a ${noteFor.join(' or ')}`),
+    ]),
+  ],
   'unimplemented-feature-gates': () => [
     ['Feature gate', 'What is missing'],
     ...Object.entries(FEATURE_GAPS).map(([name, gap]) => [codes([name]), gap]),

@@ -49,7 +49,7 @@ function explainUnit(node: string, lines: readonly string[]): UnitProblem | unde
   const log = `${on(`journalctl -u ${unit} -n 30`)} shows its log.`;
   const error = values('Log').findLast((line) => ERROR.test(line));
   const facts = {
-    cause: unit === 'kubelet' ? unit : 'runtime',
+    cause: unit === 'kubelet' ? ('kubelet' as const) : ('runtime' as const),
     evidence: [
       `${unit}.service: ${state} (${value('SubState')}), ${load === 'loaded' ? enabled : load}`,
       ...(error === undefined || state === 'inactive' ? [] : [plainText(readableLine(error))]),

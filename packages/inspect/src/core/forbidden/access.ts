@@ -2,6 +2,7 @@
 import type { PolicyRule, SubjectAccessReviewStatus } from '@kubelab/api';
 import { type RequestAttributes, userKeys } from '@kubelab/api/rbac';
 import { plainText } from '../plain-text.ts';
+import type { Cause } from '../why/causes.ts';
 import type { Diagnosis } from '../why/explain.ts';
 import { some } from '../why/facts.ts';
 import { grantCommand } from './grant.ts';
@@ -35,7 +36,7 @@ export function explainAccess(
     const details = [...(granted?.evidence ?? []), ...remarks].map(safe);
     return { outcome: 'healthy', summary, details, unread: [], explanation: undefined };
   }
-  const problem = (cause: string, reason: string, evidence: readonly string[], next: string): Diagnosis => {
+  const problem = (cause: Cause, reason: string, evidence: readonly string[], next: string): Diagnosis => {
     const answer = safe(`${verdict} ${reason}`);
     const explanation = { cause, answer, evidence: [...evidence, ...remarks].map(safe), next: safe(next) };
     return { outcome: 'problem', summary: answer, details: [], unread: [], explanation };

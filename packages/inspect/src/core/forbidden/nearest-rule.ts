@@ -2,6 +2,7 @@
 import type { PolicyRule } from '@kubelab/api';
 import { ruleAllows, userKeys } from '@kubelab/api/rbac';
 import { nearest } from '@kubelab/component-base/flags';
+import type { Cause } from '../why/causes.ts';
 import {
   type Binding,
   bindingTitle,
@@ -16,7 +17,7 @@ import {
 import { type AccessQuestion, isNameOf, resourceOf, subjectNamed, type User } from './request.ts';
 
 interface Difference {
-  readonly cause: string;
+  readonly cause: Cause;
   readonly text: string;
   readonly distance: number;
 }

@@ -6,6 +6,7 @@ import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks
 import { errorMessage } from '@kubelab/component-base/errors';
 import { ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
 import { plainText } from '../plain-text.ts';
+import type { Cause } from '../why/causes.ts';
 import { nameOf } from '../why/facts.ts';
 import { remembering } from '../why/gather.ts';
 import { PODS, pathOf, type Read } from '../why/kinds.ts';
@@ -41,7 +42,7 @@ export interface RequestPath {
   readonly summary: string;
   /** If the request can take several ways, these are the steps of the worst. They end at the first that fails. */
   readonly steps: readonly PathStep[];
-  readonly cause: string | undefined;
+  readonly cause: Cause | undefined;
   /** True if only some connection attempts are known to fail. */
   readonly isPartial: boolean;
   readonly next: string | undefined;

@@ -1,3 +1,4 @@
+import type { Cause } from '../why/causes.ts';
 import { kubectlIn } from '../why/facts.ts';
 
 export interface PathStep {
@@ -17,7 +18,7 @@ export interface PathStep {
 }
 
 export interface Step extends PathStep {
-  readonly cause?: string;
+  readonly cause?: Cause;
   readonly next?: string;
   /** True if the request can also take a way on which no step is known to fail. */
   readonly isPartial?: boolean;
@@ -31,7 +32,7 @@ export function unsure(name: Step['name'], text: string): Step {
   return { name, status: 'unknown', text };
 }
 
-export function failed(name: Step['name'], cause: string, text: string, next: string): Step {
+export function failed(name: Step['name'], cause: Cause, text: string, next: string): Step {
   return { name, status: 'failed', cause, text, next };
 }
 

@@ -1,9 +1,9 @@
 /** Follows the requests that pods are configured to make, to find those that a NetworkPolicy blocks. */
 import { followRequest } from '../path/follow.ts';
 import type { Call } from '../why/addresses.ts';
+import { type Cause, CAUSES } from '../why/causes.ts';
 import { because, shellWords, type Subject } from '../why/facts.ts';
 import { NETWORK_POLICIES, type Read } from '../why/kinds.ts';
-import { SYMPTOMS } from '../why/program.ts';
 import type { Lookup } from '../why/rules.ts';
 import { keyOf, type Sighting } from './report.ts';
 
@@ -40,16 +40,18 @@ export async function withBlockedCalls(
     const command = shellWords('kubelab', 'why', '-n', from.namespace, `pod/${pod.name}`, '--to', url);
     const answer = `Pod ${pod.name} cannot reach Service ${service.name}, whose address is in ${source}. ${path.steps.at(-1)?.text}`;
     const own = because(path.cause, answer, [], `${path.next} \`${command}\` shows each step.`);
-    const about = (subject: Subject, causes: readonly string[]) => (each: Sighting) =>
-      keyOf(each.subject) === keyOf(subject) && causes.includes(each.found.cause);
+    const about = (subject: Subject, is: (cause: Cause) => boolean) => (each: Sighting) =>
+      keyOf(each.subject) === keyOf(subject) && is(each.found.cause);
     // A Service that admits no client at all is one cause for all its clients.
-    const closed = all.filter(({ level }) => level === 'problems').find(about(service, [path.cause]));
+    const closed = all
+      .filter(({ level }) => level === 'problems')
+      .find(about(service, (cause) => cause === path.cause));
     const cause = {
       level: 'problems',
       subject: closed?.subject ?? workload,
       found: closed?.found ?? own,
     } as const;
-    const isSymptom = about(workload, SYMPTOMS);
+    const isSymptom = about(workload, (each) => CAUSES[each].isSymptom === true);
     all = [
       ...all.map((each) => (isSymptom(each) ? { ...each, ...cause } : each)),
       { ...cause, affected: [workload], isDirect: true },

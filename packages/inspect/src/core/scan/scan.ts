@@ -16,7 +16,7 @@ import {
   type Subject,
   title,
 } from '../why/facts.ts';
-import { Question, remembering } from '../why/gather.ts';
+import { Question, READY_LOGS_MAX, remembering } from '../why/gather.ts';
 import * as kinds from '../why/kinds.ts';
 import type { Programs } from '../why/program.ts';
 import { type Lookup, subjectOf } from '../why/rules.ts';
@@ -29,8 +29,6 @@ import { levelOf, rootOf } from './triage.ts';
 const { isKind, NAMESPACES, NODES, PODS } = kinds;
 
 const AT_ONCE = 16;
-/** The number of ready containers whose logs are read. The logs of failing containers are always read. */
-const READY_LOGS_MAX = 100;
 
 /**
  * Scans `namespace`, or all namespaces if it is undefined. Rejects if the namespace does not exist or the API
@@ -53,10 +51,7 @@ export async function scan(
       [kinds.LEASES, 'kube-node-lease'],
     ]),
   );
-  let readyLogs = 0;
-  const limited: kinds.ReadText = async (path) =>
-    path.includes('sinceSeconds') && ++readyLogs > READY_LOGS_MAX ? undefined : readText?.(path);
-  const question = new Question(read, nowMs, readText && remembering(limited));
+  const question = new Question(read, nowMs, readText && remembering(readText));
   const own = { ...NAMESPACES, namespace: undefined, name: namespace ?? '' };
   const look = question.lookup(own).in(namespace);
   const isMissing = async () => (await look.cluster.get(NAMESPACES, own.name)) === undefined;
@@ -92,6 +87,7 @@ export async function scan(
     components(look),
     ...groups.map((group) => turns.run(() => examine(group))),
   ]);
+  const readyLogs = question.readyLogs.size;
   const logs =
     readyLogs > READY_LOGS_MAX ? `logs (of ${READY_LOGS_MAX} of ${readyLogs} ready containers)` : 'logs';
   const all = await withBlockedCalls(sightings.flat(), readText ? calls : [], look, {

@@ -1,8 +1,8 @@
 /** Follows an explanation to its cause, and decides whether that cause is a reason for alarm. */
 import type { DaemonSet, Pod, Service } from '@kubelab/api';
 import { controllerOf } from '@kubelab/api/owners';
-import { find } from '../why/explain.ts';
-import { type Explanation, type Facts, isProblem } from '../why/facts.ts';
+import { CAUSES } from '../why/causes.ts';
+import { chainOf, type Explanation, type Facts } from '../why/facts.ts';
 import { conditionsIn } from '../why/other.ts';
 import { RECENT_MS, START_MS } from '../why/pods.ts';
 
@@ -15,23 +15,10 @@ export interface Link {
 
 /** Returns the object at the end of the chain of objects that wait for each other. */
 export function rootOf(link: Link): Link {
-  const { awaited } = link.facts;
-  const inner = awaited && find(awaited);
-  if (awaited === undefined || !isProblem(inner)) return link;
-  const isPassedOn = link.found.sentences?.[1] === (inner.sentences?.[1] ?? inner.answer);
-  return isPassedOn ? rootOf({ facts: awaited, found: inner }) : link;
+  const found = chainOf(link.found).findLast(({ source }) => source !== undefined);
+  return found?.source === undefined ? link : { facts: found.source, found };
 }
 
-/** States, as `Kind/cause`, that block something but are usually chosen on purpose. */
-const INTENDED = [
-  /\/(suspended|strategy|unused|cordoned|concurrency)$/,
-  /^(PodDisruptionBudget|ResourceQuota)\/(?!overlap|finalizer)/,
-  /^(PersistentVolume\/released|PersistentVolumeClaim\/workload|HorizontalPodAutoscaler\/limit|Gateway\/route)$/,
-];
-/** Causes that a controller normally resolves soon after the object has changed. */
-const BRIEF = ['finalizer', 'metrics', 'condition', 'readiness-gate', 'api-group', 'controller'];
-/** Ways in which pods are removed during normal operation. */
-const ROUTINE = ['drain', 'preemption', 'node-shutdown', 'taint'];
 /** Kinds that send requests to a Service, so that a fault of the Service cannot be intended. */
 const CLIENTS = /^(Pod|Ingress|\w+Route)$/;
 
@@ -39,8 +26,9 @@ const CLIENTS = /^(Pod|Ingress|\w+Route)$/;
 export function levelOf({ facts, found }: Link, asked: Facts): Level {
   const { subject, object, nowMs } = facts;
   const { cause, weight, whenOverdue } = found;
+  const { severity, noteFor } = CAUSES[cause];
   if (found.culprit?.namespace === 'kube-system' && cause === 'controller') return 'problems';
-  if (INTENDED.some((states) => states.test(`${subject.kind}/${cause}`))) return 'notes';
+  if (severity === 'note' || noteFor?.includes(subject.kind)) return 'notes';
   if (weight === 'pending' || whenOverdue !== undefined) return 'pending';
   if (subject.kind === 'Service') {
     // Endpoints follow their pods with a delay, however old the Service is.
@@ -62,12 +50,12 @@ export function levelOf({ facts, found }: Link, asked: Facts): Level {
     // A failed pod stays in the API after its owner has replaced it.
     const isLeftOver =
       asked === facts && (object as Pod).status?.phase === 'Failed' && !hasChangedIn(RECENT_MS);
-    if (isLeftOver || (ROUTINE.includes(cause) && !asked.subject.kind.endsWith('Job'))) return 'notes';
+    if (isLeftOver || (severity === 'routine' && !asked.subject.kind.endsWith('Job'))) return 'notes';
   }
   const system =
     cause === 'no-nodes' && (object as DaemonSet).spec.template.spec?.nodeSelector?.['kubernetes.io/os'];
   if (system === 'windows') return 'notes';
-  return BRIEF.includes(cause) && hasChangedIn(cause === 'finalizer' ? START_MS / 4 : START_MS)
+  return severity === 'brief' && hasChangedIn(cause === 'finalizer' ? START_MS / 4 : START_MS)
     ? 'pending'
     : 'problems';
 }

@@ -6,17 +6,17 @@ import { because, type Clear, type Explanation, type Finding } from './facts.ts'
 /** The kubelet's messages for an HTTP, TCP or gRPC probe that got no response. */
 const NO_RESPONSE = /context deadline exceeded|i\/o timeout|EHOSTUNREACH|ENETUNREACH|no route to host/;
 
-const MAY_APPLY = 'its own policies may apply too.';
-
 /** Returns a sentence about the program that enforces policies on the node, or undefined if that is kubelab. */
 export function enforcerNote(node: Node | undefined): string | undefined {
   const name = otherEnforcerOf(node);
-  return name && `${name} enforces NetworkPolicies on node ${node?.metadata.name}, and ${MAY_APPLY}`;
+  return (
+    name &&
+    `${name} enforces NetworkPolicies on node ${node?.metadata.name}, and its own policies may apply too.`
+  );
 }
 
-/** Reports whether a finding's summary ends with that sentence. */
 export function hasEnforcerNote(found: Finding | undefined): found is Clear {
-  return found !== undefined && 'summary' in found && found.summary.endsWith(MAY_APPLY);
+  return found !== undefined && 'outcome' in found && found.hasEnforcer === true;
 }
 
 /** Adds the plugin's possible part to a finding about a pod on `node`. */

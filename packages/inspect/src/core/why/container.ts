@@ -2,6 +2,7 @@
 import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { getCondition } from '@kubelab/api/conditions';
+import type { Cause } from './causes.ts';
 import { PATIENCE_MS } from './elapsed.ts';
 import {
   because,
@@ -227,7 +228,7 @@ function probeKill(own: Facts<Pod>) {
 
 /** Explains problems that block the whole pod before any container is created. They are only reported in events. */
 function whyNotCreated(facts: Facts<Pod>): Explanation | undefined {
-  const needs: Readonly<Record<string, readonly [cause: string, what: string]>> = {
+  const needs: Readonly<Record<string, readonly [cause: Cause, what: string]>> = {
     FailedMount: ['volume', 'a volume cannot be mounted'],
     FailedAttachVolume: ['volume', 'a volume cannot be attached to its node'],
     FailedCreatePodSandBox: ['sandbox', 'its node cannot create its sandbox'],
@@ -249,7 +250,7 @@ function missingObject(facts: Facts, message = '', evidence?: string): Explanati
   const [, key, keyKind, keyOwner] = /couldn't find key (\S+) in (\w+) [^/]+\/(\S+)/.exec(message) ?? [];
   const pod = `Pod ${facts.subject.name}`;
   if (keyKind !== undefined && keyOwner !== undefined) {
-    const cause = keyKind.toLowerCase();
+    const cause = keyKind === 'Secret' ? 'secret' : 'configmap';
     const next = `Add it with ${kubectl(facts, 'edit', cause, keyOwner)}. The pod then starts by itself.`;
     return because(
       cause,
@@ -263,7 +264,7 @@ function missingObject(facts: Facts, message = '', evidence?: string): Explanati
   const create = kubectl(facts, 'create', word, ...type, name, '--from-literal=KEY=VALUE');
   const next = `Create it, for example with ${create}. The pod then starts by itself.`;
   const found = because(
-    word,
+    word === 'secret' ? word : 'configmap',
     `${pod} needs the ${kind} ${name}, which does not exist in its namespace.`,
     [evidence],
     next,

@@ -1,12 +1,13 @@
 /** Explains what evicted or terminated a pod, and why. */
 import type { Pod } from '@kubelab/api';
 import { getCondition } from '@kubelab/api/conditions';
+import type { Cause } from './causes.ts';
 import { because, eventText, type Explanation, type Facts, findEvent, said } from './facts.ts';
 
 /**
  * These patterns are tried in order against the `reason: message` text of the pod's status, its DisruptionTarget condition, and its events.
  */
-const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, next: string])[] = [
+const ENDINGS: readonly (readonly [sign: RegExp, cause: Cause, what: string, next: string])[] = [
   [
     /^Evicted: .*The node had condition/,
     'node-pressure',

@@ -79,7 +79,7 @@ export function find(facts: Facts): Finding {
   const missing = unknown(`${title(facts)} does not exist.`, 'nothing');
   if (facts.isGone || object === undefined)
     return (isKind(subject, PODS) ? whyGone(facts as Facts<Pod>) : undefined) ?? missing;
-  if (noController !== undefined) return noController;
+  if (noController !== undefined) return { ...noController, source: facts };
   if (facts.isIncomplete === true) return unknown(`${title(facts)} was not examined.`, 'nothing');
   const awaited = facts.awaited && find(facts.awaited);
   const found = rulesFor(subject, object).explain(
@@ -87,7 +87,7 @@ export function find(facts: Facts): Finding {
     isProblem(awaited) ? awaited : undefined,
     awaited !== undefined && 'notes' in awaited ? awaited.notes : undefined,
   );
-  return isProblem(found) ? withElapsedTime(facts, found) : found;
+  return isProblem(found) ? { ...withElapsedTime(facts, found), source: facts } : found;
 }
 
 /** Returns the fields that are shown to the user, made safe for display. */

@@ -1,6 +1,7 @@
 import type { Event, Node, ObjectMeta } from '@kubelab/api';
 import type { Condition } from '../objects.ts';
 import { someOf } from '../plain-text.ts';
+import type { Cause } from './causes.ts';
 
 /** The object to explain. */
 export interface Subject {
@@ -46,14 +47,15 @@ export interface Facts<T = AnyObject> {
 }
 
 export interface Explanation {
-  /** A machine-readable cause, such as `image` or `finalizer`. */
-  readonly cause: string;
+  readonly cause: Cause;
   /** One or two sentences. */
   readonly answer: string;
   /** Messages quoted from the cluster's components. */
   readonly evidence: readonly string[];
-  /** Set if the cause is in another object. The first sentence says what the subject is waiting for, and the second describes the cause. */
-  readonly sentences?: readonly [waits: string, cause: string];
+  /** Set if the cause lies further on. `waits` is the sentence that says what the subject is waiting for. */
+  readonly link?: { readonly waits: string; readonly inner: Explanation } | undefined;
+  /** The object that this explains. It is not set for the part of an explanation that has no object of its own. */
+  readonly source?: Facts | undefined;
   readonly next: string;
   /** Alternative advice that is shown if `next` says to wait but the object has not changed for a long time. May be empty. */
   readonly whenOverdue?: string | undefined;
@@ -79,6 +81,8 @@ export interface Clear {
   readonly examined: string;
   /** What may be of interest although it is not a problem, such as an earlier restart. */
   readonly notes?: readonly Explanation[];
+  /** True if the summary says that a CNI plugin may have policies of its own. */
+  readonly hasEnforcer?: boolean;
 }
 
 export type Finding = Explanation | Clear;
@@ -111,7 +115,7 @@ export const CHECK_CONTROLLER = waitThen('check with `kubelab status` that a con
 
 /** Builds an explanation, omitting evidence that is undefined. */
 export function because(
-  cause: string,
+  cause: Cause,
   answer: string,
   evidence: readonly (string | undefined)[],
   next: Advice,
@@ -129,13 +133,18 @@ export function through(
   inner: Explanation,
   ...evidence: (string | undefined)[]
 ): Explanation {
-  const [between, cause = inner.answer] = inner.sentences ?? [];
-  const all = [...evidence, between, ...inner.evidence];
+  const all = [...evidence, inner.link?.waits, ...inner.evidence];
+  const root = chainOf(inner).at(-1) ?? inner;
   return {
-    ...because(inner.cause, `${sentence} ${cause}`, all, inner.next),
-    sentences: [sentence, cause],
+    ...because(inner.cause, `${sentence} ${root.answer}`, all, inner.next),
+    link: { waits: sentence, inner },
     culprit: inner.culprit,
   };
+}
+
+/** Returns an explanation and its inner causes, the root cause last. */
+export function chainOf(found: Explanation): Explanation[] {
+  return found.link === undefined ? [found] : [found, ...chainOf(found.link.inner)];
 }
 
 /** Returns the newest event that has one of these reasons and a matching message. */

@@ -42,10 +42,15 @@ export function remembering<R extends (path: string) => Promise<unknown>>(read: 
   }) as R;
 }
 
+/** The number of ready containers whose logs are read. The logs of failing containers are always read. */
+export const READY_LOGS_MAX = 100;
+
 /** Performs the API reads for one `why` query. */
 export class Question {
   readonly unread = new Set<string>();
   readonly doubts = new Set<string>();
+  /** The ready containers whose logs the rules have asked for, each with its position. */
+  readonly readyLogs = new Map<string, number>();
   readonly #read: Read;
   readonly #readText: ReadText | undefined;
   readonly #nowMs: number;
@@ -152,6 +157,10 @@ export class Question {
         return list.items ?? [];
       },
       optional,
+      mayReadLog: (key) => {
+        if (!this.readyLogs.has(key)) this.readyLogs.set(key, this.readyLogs.size);
+        return (this.readyLogs.get(key) ?? 0) < READY_LOGS_MAX;
+      },
       isLive: this.#readText !== undefined,
       text: (what, path, node) => this.#fromNode(node, () => this.#readText?.(path)).catch(failed(what)),
       sockets: async (pod) => {

@@ -33,7 +33,8 @@ export async function readLog(pod: Pod, status: ContainerStatus, ofFailure: bool
   else if (status.ready) query.set('sinceSeconds', `${EARLIER_SECONDS}`);
   const { namespace, name } = pod.metadata;
   const path = `${pathOf(PODS, namespace)}/${name}/log?${query.toString()}`;
-  const text = (await look.optional(look.text('logs', path, pod.spec.nodeName))) ?? '';
+  const isSkipped = query.has('sinceSeconds') && !look.mayReadLog(path);
+  const text = isSkipped ? '' : ((await look.optional(look.text('logs', path, pod.spec.nodeName))) ?? '');
   const since = query.has('sinceSeconds') ? look.nowMs - CURRENT_SECONDS * 1000 : -Infinity;
   const { log, earlier } = Object.groupBy(text.split('\n'), (line) =>
     Date.parse(TIMESTAMP.exec(line)?.[0] ?? '') < since ? 'earlier' : 'log',

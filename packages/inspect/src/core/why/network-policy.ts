@@ -144,18 +144,17 @@ export async function checkPolicies(
     return isPartial ? { ...found, weight: 'minor' } : found;
   }
   const examined = 'its endpoints, and the ports that the policies allow; no request was sent';
+  const unclear = (summary: string) =>
+    note ? { ...unknown(`${summary} ${note}`, examined), hasEnforcer: true } : unknown(summary, examined);
   if (restricted.length === 0)
     return note
-      ? unknown(
-          `Service ${metadata.name} has ready endpoints, and no NetworkPolicy blocks them. ${note}`,
-          examined,
-        )
+      ? unclear(`Service ${metadata.name} has ready endpoints, and no NetworkPolicy blocks them.`)
       : undefined;
   const limiting = some(namesFor(restricted));
   const summary =
     `Service ${metadata.name} has ready endpoints, but NetworkPolicy ${limiting} admits only some clients. ` +
     'Check that yours is among them with `kubelab why pod/CLIENT --to URL`.';
-  return unknown(note ? `${summary} ${note}` : summary, examined);
+  return unclear(summary);
 }
 
 /**

@@ -191,7 +191,7 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
     unready.find(({ cause }) => cause !== 'completed');
   if (worst !== undefined) return worst;
   if (!isPodReady(pod) && unready.length === 0) return whyNotReadyYet(facts);
-  const notes = [];
+  const notes: Explanation[] = [];
   for (const status of all) {
     const end = status.lastState?.terminated;
     const agoMs = facts.nowMs - Date.parse(end?.finishedAt ?? '');

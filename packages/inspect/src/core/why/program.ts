@@ -4,6 +4,7 @@ import { builtInContainer } from '@kubelab/api/pods';
 import { cpuMillis } from '@kubelab/api/quantity';
 import type { ListeningSocket } from '../path/sockets.ts';
 import { type Call, checkAddresses } from './addresses.ts';
+import { CAUSES } from './causes.ts';
 import { because, type Explanation, type Facts, type Finding, kubectl, through } from './facts.ts';
 import { POD_METRICS } from './kinds.ts';
 import { errorsIn, quote, readLog, whyLogged, whySilent } from './logs.ts';
@@ -24,8 +25,6 @@ export interface Programs {
   sockets: readonly ListeningSocket[] | undefined;
 }
 
-/** The causes that only say how a program failed, and not why. */
-export const SYMPTOMS = ['crash', 'probe', 'init', 'starting'];
 const REPEATED_ERRORS = 3;
 
 export async function gatherPrograms(pod: Pod, look: Lookup): Promise<Programs & Pick<Facts, 'awaited'>> {
@@ -96,7 +95,7 @@ export function withPrograms(facts: Known<Pod, Programs>, found: Finding, servic
   const calls = `Pod ${subject.name} cannot reach Service ${facts.awaited?.subject.name}.`;
   if ('cause' in found) {
     const program = programs.find(({ name }) => name === found.container);
-    if (program === undefined || !SYMPTOMS.includes(found.cause)) return found;
+    if (program === undefined || !CAUSES[found.cause].isSymptom) return found;
     const clue = program.clues.find(isCertain);
     const evidence = [...new Set([...found.evidence, ...quote(program.log), ...(clue?.evidence ?? [])])];
     // Scripts rely on the cause, so a clue only replaces one that reports no failure.

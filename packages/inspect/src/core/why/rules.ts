@@ -23,6 +23,8 @@ export interface Lookup {
   readonly isLive: boolean;
   /** Reads an API path as text. `what` names it in an error, and `node` is the node whose kubelet answers. */
   text(what: string, path: string, node?: string): Promise<string | undefined>;
+  /** Counts the log of the ready container that `key` identifies. Returns false if the question has read too many. */
+  mayReadLog(key: string): boolean;
   /** Returns undefined if the pod's sockets are not known. A failed read is recorded, as with `optional`. */
   sockets(pod: Pod): Promise<readonly ListeningSocket[] | undefined>;
   /**
