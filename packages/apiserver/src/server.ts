@@ -292,6 +292,7 @@ export class ApiServer {
     const { objects, masterService, workers, webhooks, audit } = this.#parts;
     for (const worker of workers) worker.stop();
     webhooks.close();
+    this.kubelets.close();
     objects.cache.closeWatchers();
     try {
       await masterService.stop();

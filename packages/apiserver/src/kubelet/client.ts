@@ -1,6 +1,6 @@
-import { once } from 'node:events';
+import { addAbortListener, once } from 'node:events';
 import type { ClientRequest, IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import { Agent, request as httpsRequest, type RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
@@ -15,6 +15,8 @@ import type { KubeletAddress } from './locate.ts';
 const CONNECT_TIMEOUT_MS = 10_000;
 /** Time limit for the kubelet's response. Attaching may have to wait for the container runtime. */
 const UPGRADE_TIMEOUT_MS = 30_000;
+/** An idle connection is closed soon, because a node that is killed does not close it. */
+const IDLE_MS = 5000;
 const ERROR_TEXT_BYTES_MAX = 64 * 1024;
 
 /** The kubelet's response, if it has rejected the upgrade. */
@@ -37,6 +39,8 @@ export class KubeletClient {
   #tls: ReturnType<typeof readClientTls>;
   /** Kept until the files change, because parsing the keys is slow. */
   #context: SecureContext | undefined;
+  /** Holds the connections that were opened with that context. */
+  #agent = newAgent();
 
   constructor(flags: ApiServerFlags) {
     this.#flags = flags;
@@ -50,33 +54,59 @@ export class KubeletClient {
    */
   async get(kubelet: KubeletAddress, path: string, signal: AbortSignal): Promise<IncomingMessage> {
     const url = `https://${hostPort(kubelet.host, kubelet.port)}${path}`;
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const request = httpsRequest({
-        ...this.#options(kubelet),
-        path,
-        method: 'GET',
-        agent: false,
-        signal,
-        timeout: CONNECT_TIMEOUT_MS,
-      });
-      // The time limit only applies to connecting, because a followed log may have no output for a long time.
-      request.once('timeout', () => request.destroy(new Error('timed out')));
-      request.once('response', (answer) => {
-        request.setTimeout(0);
-        resolve(answer);
-      });
-      request.once('error', (error) =>
-        reject(
-          errors.internalError(
-            `Get "${url}": ${goText(error, URL.parse(url) ?? new URL('https://kubelet'))}`,
-          ),
-        ),
+    const response = await this.send(kubelet, { path, signal }, CONNECT_TIMEOUT_MS).catch((error: Error) => {
+      throw errors.internalError(
+        `Get "${url}": ${goText(error, URL.parse(url) ?? new URL('https://kubelet'))}`,
       );
-      request.end();
     });
     const code = response.statusCode ?? 500;
     if (code >= 200 && code < 300) return response;
     throw apiErrorFrom({ code, message: await textOf(response) });
+  }
+
+  /**
+   * Sends a GET request without a body, on an idle connection if there is one. Once connected, it waits
+   * `answerMs` for the headers, or without a limit if that is 0.
+   */
+  send(kubelet: KubeletAddress, how: RequestOptions, answerMs = 0): Promise<IncomingMessage> {
+    return new Promise((resolve, reject) => {
+      const request = httpsRequest({
+        ...how,
+        ...this.#options(kubelet),
+        signal: undefined,
+        agent: this.#agent,
+        timeout: CONNECT_TIMEOUT_MS,
+      });
+      // As an option, the signal would also reach the socket, and close it during a later request.
+      if (how.signal !== undefined) {
+        const listener = addAbortListener(how.signal, () => request.destroy(new Error('canceled')));
+        request.once('close', () => listener[Symbol.dispose]());
+      }
+      let isAnswered = false;
+      request.once('socket', (socket) => {
+        if (request.reusedSocket) request.setTimeout(answerMs);
+        else socket.once('secureConnect', () => request.setTimeout(answerMs));
+      });
+      request.once('timeout', () => request.destroy(new Error('timed out')));
+      request.once('response', (answer) => {
+        isAnswered = true;
+        // A followed log may have no output for a long time.
+        request.setTimeout(0);
+        resolve(answer);
+      });
+      request.on('error', (error: NodeJS.ErrnoException) => {
+        // The kubelet may have closed the idle connection, or restarted.
+        const isStale =
+          !isAnswered && request.reusedSocket && ['ECONNRESET', 'EPIPE'].includes(error.code ?? '');
+        if (isStale) resolve(this.send(kubelet, how, answerMs));
+        else reject(error);
+      });
+      request.end();
+    });
+  }
+
+  close(): void {
+    this.#agent.destroy();
   }
 
   /**
@@ -113,12 +143,16 @@ export class KubeletClient {
   #options({ host, port, nodeName, isUnverified }: KubeletAddress) {
     // Read the files for each connection, because they may have been renewed.
     const tls = attempt(() => readClientTls(this.#flags)) ?? this.#tls;
-    if (!isDeepStrictEqual(tls, this.#tls)) this.#context = undefined;
+    if (!isDeepStrictEqual(tls, this.#tls)) [this.#context, this.#agent] = [undefined, newAgent()];
     this.#tls = tls;
     this.#context ??= createSecureContext({ ...tls, minVersion: 'TLSv1.2' });
     const rejectUnauthorized = this.#tls.ca !== undefined && isUnverified !== true;
     return { host, port, servername: nodeName, rejectUnauthorized, secureContext: this.#context };
   }
+}
+
+function newAgent(): Agent {
+  return new Agent({ keepAlive: true, timeout: IDLE_MS });
 }
 
 function readClientTls(flags: ApiServerFlags) {

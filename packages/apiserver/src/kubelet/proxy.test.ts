@@ -181,6 +181,24 @@ test("logs are fetched from the kubelet with the API server's identity and only 
   assert.equal(last?.peer, 'kube-apiserver-kubelet-client');
 });
 
+test('requests to a kubelet share a connection, and get a new one if it was closed', async () => {
+  const proxied = async () => {
+    const response = await api.raw('GET /api/v1/nodes/node-1/proxy/healthz');
+    assert.ok(response.kind === 'stream');
+    for await (const chunk of response.body) assert.ok(chunk.length > 0);
+  };
+  await log('web/log');
+  let count = 0;
+  kubelet.on('secureConnection', () => count++);
+  for (const send of [proxied, () => log('web/log'), proxied]) await send();
+  assert.equal(count, 0);
+  kubelet.closeAllConnections();
+  assert.equal((await log('web/log')).code, 200);
+  assert.equal(count, 1);
+  // node-2 has the same address, but the connection was verified for node-1.
+  assert.equal((await log('impostor/log')).code, 500);
+});
+
 test('logs can be read over WebSocket, as binary or base64 messages', async () => {
   const url = `wss://127.0.0.1:${port}/api/v1/namespaces/ns/pods/web/log?container=c`;
   const read = async (protocol: string): Promise<string> => {

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import type { IncomingMessage, RequestOptions } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { Endpoints, errors, Pod, Service } from '@kubelab/api';
@@ -14,6 +15,8 @@ import { podDialer } from './dial-pod.ts';
 export interface Backend {
   /** Opens a separate connection for HTTP/1.1. */
   connect(signal: AbortSignal): Promise<Duplex>;
+  /** Sends a GET request without a body on a shared connection, if the backend has those. */
+  get?(options: RequestOptions): Promise<IncomingMessage>;
 }
 
 export interface BackendDeps {
@@ -91,7 +94,10 @@ function nodeBackend(
 ): Backend {
   const kubelet = kubeletOf(name, lookup);
   if (asked === name || Number(port) === kubelet.port) {
-    return { connect: (signal) => kubelets.connect(kubelet, signal) };
+    return {
+      connect: (signal) => kubelets.connect(kubelet, signal),
+      get: (options) => kubelets.send(kubelet, options),
+    };
   }
   const number = port === '' ? (scheme === 'https' ? 443 : 80) : portNumber(port);
   return throughTls(scheme, (signal) => dialAddress(kubelet.host, number, signal));

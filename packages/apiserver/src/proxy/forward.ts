@@ -39,7 +39,13 @@ export async function forwardRequest(request: ApiRequest, backend: Backend): Pro
     return { kind: 'stream', code: 301, headers: { location }, body: nothing() };
   }
   const sent = { ...headersFor(request, prefix + rest), ...framingOf(request) };
-  const response = await ask(request, options(request, backend, sent, rest));
+  const how = options(request, backend, sent, rest);
+  const response =
+    backend.get !== undefined && request.method === 'GET' && request.stream === undefined
+      ? await backend
+          .get({ ...how, createConnection: undefined })
+          .catch((error: unknown) => Promise.reject(unreachable(error)))
+      : await ask(request, how);
   const host = request.headers[':authority'] ?? request.headers['host'] ?? '';
   const headers = endToEnd(response.headers);
   if (typeof headers['location'] === 'string')
