@@ -86,7 +86,8 @@ export function buildTrace(
       revision: cause.revision,
       text:
         cause.verb === UNKNOWN
-          ? `a write of ${objectWords(cause)}`
+          ? // The objects that an API server creates at its start share a revision.
+            `a write of ${objectWords(cause.revision === root.previous ? root : cause)}`
           : `${actorOf(cause)} ${writeWords(cause).text}`,
     },
     previous: writes.lastChange(root, root.revision - 1)?.revision,

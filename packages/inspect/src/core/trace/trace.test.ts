@@ -113,6 +113,14 @@ test('TREE-1 concurrent changes get separate traces, and a write with several ca
   });
 });
 
+test('of the objects that share a revision, the traced one is named as the cause', () => {
+  const steps = [
+    write(10, 'update', 'clusterrole/admin', { previous: 2, ...by('clusterrole-aggregation', 2) }),
+    write(11, 'update', 'namespace/system', { previous: 2, ...by('namespace', 2) }),
+  ];
+  assert.equal(traceOf(steps, 'namespace/system')?.cause?.text, 'a write of namespace/system');
+});
+
 test('TREE-2 a forged cause header can neither create a cycle in the trace nor impersonate a controller', () => {
   const steps = [
     write(10, 'create', 'pod/a', by('job', 10, 11)),
