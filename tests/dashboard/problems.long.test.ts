@@ -80,7 +80,7 @@ suite('problems and request paths in the dashboard', { skip }, () => {
     await inLesson(must(answer.split('`')[1]));
     assert.match(await inLesson('kubectl exec client -- wget -qO- http://api'), /^Tea costs 3 EUR/);
     await go('');
-    await problems().getByText('Found no problem in the cluster.').waitFor();
+    await problems().getByText('Kubernetes reports no problem in the cluster.').waitFor();
   });
 
   test('a hidden board does not scan; a visible one reports failed reads and ignores a fast browser clock', async () => {
@@ -101,7 +101,7 @@ suite('problems and request paths in the dashboard', { skip }, () => {
     await problems().getByText('What could not be read').click();
     await problems().getByText('cannot read rolebindings: broken').waitFor();
     await problems()
-      .getByText(/^Found no problem.*could not be fully examined/)
+      .getByText(/^Kubernetes reports no problem.*could not be fully examined/)
       .waitFor();
   });
 });

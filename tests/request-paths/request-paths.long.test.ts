@@ -123,7 +123,7 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
       test(namespace, async () => {
         await create(namespace, [...given, ...(isOutside ? [] : [front(client)])]);
         const request = isOutside ? { to, via: nodes[0] } : { to, from: { namespace, name: 'front' } };
-        const { next = '' } = await answers(request, answer);
+        const { next = '', changes } = await answers(request, answer);
         // A hostNetwork client would ask this machine's name server.
         if (client === undefined)
           await eventually(
@@ -132,7 +132,7 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
             WAIT_MS,
             500,
           );
-        const command = /`((?:echo|kubectl -n \S+ patch) [^`]+)`/.exec(next)?.[1];
+        const command = changes?.[0]?.command;
         const url = /`(http[^`]+)`/.exec(next)?.[1];
         assert.ok(command ?? url ?? fix, next);
         await asker.run(command === undefined ? (fix ?? []) : [command], namespace);

@@ -238,7 +238,8 @@ const WORKLOADS: Record<string, Case> = {
   'deployment-security': {
     given: ['k label ns deployment-security pod-security.kubernetes.io/enforce=restricted', deployment],
     ask: 'deploy/x',
-    answer: /violates PodSecurity/,
+    answer: /violates PodSecurity[^]*belongs in a namespace that allows them/,
+    fix: ['k label ns deployment-security pod-security.kubernetes.io/enforce-'],
   },
   'deployment-webhook': {
     given: [
@@ -435,7 +436,7 @@ const WORKLOADS: Record<string, Case> = {
     answer: /its target has 0 replicas/,
   },
   'pdb-strict': {
-    given: [deployment, budget({ minAvailable: 1 })],
+    given: [workload('Deployment', podSpec(), { replicas: 2 }), budget({ minAvailable: 2 })],
     ask: 'pdb/x',
     answer: /blocks evictions and drains because it requires all/,
   },
@@ -603,8 +604,12 @@ const STORAGE_AND_NETWORK: Record<string, Case> = {
   'ingress-class': {
     given: [ingressClass('d'), pod(), service(), ingress('absent')],
     ask: 'ing/x',
-    answer: /names IngressClass absent, which does not exist[^]*Use a class/,
-    fix: [SUGGESTED, ['ing/x', /No ingress controller has given/], publish],
+    answer: /names IngressClass absent, which does not exist[^]*Next: Use /,
+    fix: [
+      merge('ing/x', { spec: { ingressClassName: 'd' } }),
+      ['ing/x', /No ingress controller has given/],
+      publish,
+    ],
   },
 };
 

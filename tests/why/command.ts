@@ -60,7 +60,7 @@ export async function checkArguments(lab: TestLab): Promise<void> {
     /^Pod web-\S+ is running and ready\.\n.*\n\nshop\/web-\S+ is on node-/,
   );
   for (const words of [['-A'], ['-n', 'shop']])
-    assert.match(await lab.ok(['why', ...words]), /^Found no problem/);
+    assert.match(await lab.ok(['why', ...words]), /^Kubernetes reports no problem/);
   const json = JSON.parse(await lab.ok(['why', name, '-nshop', '--json'])) as {
     node: string;
     outcome: string;

@@ -293,7 +293,7 @@ export const CLUSTER_FAULTS: Record<string, Fault> = {
         "nft 'add table inet loss; add chain inet loss c { type filter hook forward priority 0; }; add rule inet loss c numgen random mod 10 < 3 drop'",
       ),
     ],
-    cause: /^Found no problem/,
+    cause: /^Kubernetes reports no problem/,
     undo: [onNode('nft delete table inet loss')],
   },
   kubelet: frozen('^kubelet ', /its kubelet/),

@@ -82,9 +82,10 @@ suite('kubelab why without an object', { skip, timeout: 1_800_000 }, () => {
       });
       t.diagnostic(renderScan(found));
       if (fault.hasFix !== true) return;
-      const commands = must(
-        found.explanation?.next.match(/(?<=`)(kubectl|kubelab|echo) [^`]+/g) ?? undefined,
-      );
+      const { next, changes = [] } = must(found.explanation);
+      const commands =
+        fault.edit === undefined ? changes.map(({ command }) => command) : [must(next.split('`')[1])];
+      assert.ok(commands.length > 0, next);
       const editor = fault.edit === undefined ? '' : `KUBE_EDITOR="sed -i '${fault.edit}'" `;
       await asker.run([...commands.map((command) => editor + command), REQUEST], name);
       await until(name, ({ outcome }) => outcome === 'healthy');
@@ -127,7 +128,7 @@ suite('kubelab why without an object', { skip, timeout: 1_800_000 }, () => {
       const container = { ...sh('echo "$ERROR"; exit 1'), ...variables({ ERROR: stderr }) };
       await asker.run([object('v1', 'Namespace', 'rbac'), ...tier('api', 'rbac', { container })], 'rbac');
       const { explanation } = await until('rbac', (found) =>
-        renderScan(found).includes('may not list deployments.apps'),
+        renderScan(found).includes('is not allowed to list deployments.apps'),
       );
       const words = must(/`kubelab ([^`]+)`/.exec(must(explanation).next)?.[1]).split(' ');
       assert.match((await lab.kubelab(words)).stdout, /Next: .*deployments/);

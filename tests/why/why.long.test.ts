@@ -66,7 +66,7 @@ suite('kubelab why in a hollow lab', { skip: withoutKubectl, timeout: 900_000 },
     page.setDefaultTimeout(120_000);
     for (const [path, selector, text] of [
       ['-/v1/pods/default/x', '.explanation', 'was deleted by a user or a controller'],
-      ['apps/v1/deployments/default/x', '.diagnosis', 'No problem found: Deployment x is healthy'],
+      ['apps/v1/deployments/default/x', '.diagnosis', 'No problem reported: Deployment x is healthy'],
       [
         'e.example.com/v1alpha1/olds/default/y',
         '.diagnosis',

@@ -57,11 +57,10 @@ async function predictIngresses(question: RouteQuestion, classes: IngressClass[]
       );
     return exact === undefined
       ? missing
-      : failure(
-          missing.text,
-          `To match the paths below ${exact.path} too, change its pathType.`,
-          exact.fix('pathType', 'Prefix'),
-        );
+      : failure(missing.text, `To match the paths below ${exact.path} too, change its pathType.`, {
+          ...exact.fix('pathType', 'Prefix'),
+          risk: `This exposes every path below ${exact.path}.`,
+        });
   }
   const answer = describeRoute(route, url);
   const [key = '', wanted] = route.upstream.id.split(':');

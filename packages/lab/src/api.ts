@@ -30,8 +30,9 @@ export class ApiClient {
   }
 
   /** Returns the response body as text. A DELETE of an object that is already gone returns the JSON text `null`. */
-  async askText(method: string, url: string, body?: unknown): Promise<string> {
+  async askText(method: string, url: string, body?: unknown, accept = '*/*'): Promise<string> {
     const headers = {
+      accept,
       'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
     };
     const agent = this.#connect();
@@ -91,8 +92,8 @@ export async function adminAccess(lab: DriverLab) {
 const adminOf = oncePer((lab: DriverLab) => new ApiClient(join(lab.folder.path, 'pki'), 'admin'));
 
 /** Reads a path as the lab's administrator. For resources that the typed client does not support, such as logs. */
-export async function readApiText(lab: DriverLab, path: string): Promise<string> {
-  return adminOf(lab).askText('GET', `${apiUrl(lab)}${path}`);
+export async function readApiText(lab: DriverLab, path: string, accept?: string): Promise<string> {
+  return adminOf(lab).askText('GET', `${apiUrl(lab)}${path}`, undefined, accept);
 }
 
 export async function createObject(lab: DriverLab, collection: string, object: object): Promise<void> {

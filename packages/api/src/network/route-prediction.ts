@@ -24,8 +24,10 @@ export interface RoutePrediction {
   )[];
   readonly isUnmatched?: boolean;
   readonly next?: string;
-  /** The field to replace in order to follow `next`. `path` is a JSON pointer. */
-  readonly fix?: { namespace: string | undefined; object: string; path: string; value: unknown } | undefined;
+  /** The field to replace in order to follow `next`. `path` is a JSON pointer, and `risk` is a warning about the change. */
+  readonly fix?:
+    | { namespace: string | undefined; object: string; path: string; value: unknown; risk?: string }
+    | undefined;
 }
 
 /** Resolves to undefined if the controller does not serve the port. */

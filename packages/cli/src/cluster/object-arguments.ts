@@ -3,10 +3,11 @@ import { ignoring } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage, type FlagSpecs, nearest, UsageError } from '@kubelab/component-base';
-import { kindNamed, type Read, type ReadText, type Subject } from '@kubelab/inspect/why';
+import { type Explanation, kindNamed, type Read, type ReadText, type Subject } from '@kubelab/inspect/why';
 import type { DriverLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
 import { toggle } from '../command.ts';
+import { nameFlag } from '../core/text.ts';
 import { contextNamespace } from '../kubeconfig/context-namespace.ts';
 import { adminKubeconfig } from './clients.ts';
 
@@ -80,9 +81,15 @@ export async function findSubject(
   throw new UnknownKindError(lines.filter(Boolean).join('\n'));
 }
 
-/** Returns a function that reads an API path, and returns undefined if the object does not exist. */
-export function readerOf(client: KubeClient): Read {
-  return <T>(path: string) => client.raw<T>('get', path).catch(ignoring('NotFound', 'Expired', 'Gone'));
+/**
+ * Returns a function that reads an API path, and returns undefined if the object does not exist. With `lab`, it
+ * can also ask for another form of a list, which the client cannot.
+ */
+export function readerOf(client: KubeClient, lab?: DriverLab): Read {
+  return async <T>(path: string, accept?: string) =>
+    lab === undefined || accept === undefined
+      ? client.raw<T>('get', path).catch(ignoring('NotFound', 'Expired', 'Gone'))
+      : (JSON.parse(await readApiText(lab, path, accept)) as T);
 }
 
 /** Returns a function that reads a log. The status 400 means that the container has no such run. */
@@ -92,4 +99,17 @@ export function textReaderOf(lab: DriverLab): ReadText {
       if (!/^\S+: 40[04] /.test(errorMessage(error))) throw error;
       return undefined;
     });
+}
+
+/** Adds `--name` to the kubelab commands in an answer's advice, so that they act on this lab. */
+export function forLab<T extends { next: string | undefined } & Pick<Explanation, 'changes'>>(
+  answer: T,
+  { plan }: DriverLab,
+): T {
+  const named = (command: string) => command.replace(/^(kubelab .+?)( -- .+)?$/, `$1${nameFlag(plan)}$2`);
+  return {
+    ...answer,
+    next: answer.next?.replace(/(?<=`)kubelab [^`]+(?=`)/g, named),
+    changes: answer.changes?.map((each) => ({ ...each, command: named(each.command) })) ?? [],
+  };
 }

@@ -20,11 +20,11 @@ import {
   chooseNamespace,
   chooseOutput,
   findSubject,
+  forLab,
   parseObject,
   readerOf,
   textReaderOf,
 } from '../cluster/object-arguments.ts';
-import { nameFlag } from '../core/text.ts';
 
 const OUTPUTS = {
   text: renderPath,
@@ -58,8 +58,7 @@ export async function whyPath(to: string, flags: PathFlags, words: readonly stri
     { ...start, ...optionsOf(lab), readText: textReaderOf(lab), to },
     Date.now(),
   );
-  const next = path.next?.replace(/`(kubelab [^`]+?)( -- [^`]+)?`/g, `\`$1${nameFlag(lab.plan)}$2\``);
-  process.stdout.write(render({ ...path, next }));
+  process.stdout.write(render(forLab(path, lab)));
   return path.outcome === 'unknown' && path.unread.length > 0 ? 1 : 0;
 }
 

@@ -28,6 +28,7 @@ import {
   chooseNamespace,
   chooseOutput,
   findSubject,
+  forLab,
   OBJECT_FLAGS,
   type ObjectWords,
   parseObject,
@@ -37,7 +38,6 @@ import {
 } from '../cluster/object-arguments.ts';
 import { boardOf } from '../cluster/question-board.ts';
 import { defineCommand, toggle } from '../command.ts';
-import { nameFlag } from '../core/text.ts';
 import { CAN_I_FLAGS, isCanI, whyCanI } from '../forbidden/can-i.ts';
 
 const OUTPUTS: Readonly<Record<string, (diagnosis: Diagnosis | Scan, table?: PlacementTable) => string>> = {
@@ -93,7 +93,7 @@ export const why = defineCommand({
     const object = words.length === 0 ? undefined : parseObject(isBareName ? ['pod', ...words] : words);
     const lab = await openLab(flags.name);
     using client = await adminClient(lab);
-    const read = readerOf(client);
+    const read = readerOf(client, lab);
     const print = (diagnosis: Diagnosis, table?: PlacementTable) => {
       process.stdout.write(render(diagnosis, table));
       return diagnosis.outcome === 'unknown' && diagnosis.unread.length > 0 ? 1 : 0;
@@ -150,12 +150,13 @@ async function scanLab(lab: OpenLab, read: Read, namespace: string | undefined):
         return { ...each, explanation: forLab(units ?? each.explanation, lab) };
       }),
     );
-  const [problems, pending, notes] = [
+  const [problems, pending, warnings, notes] = [
     await adapt(found.problems),
     await adapt(found.pending),
+    await adapt(found.warnings),
     await adapt(found.notes),
   ];
-  return { ...found, explanation: problems[0]?.explanation, problems, pending, notes };
+  return { ...found, explanation: problems[0]?.explanation, problems, pending, warnings, notes };
 }
 
 /** Resolves the object to diagnose. In addition to kubectl's forms, a pod can be given as `NAMESPACE/NAME`. */
@@ -195,20 +196,11 @@ async function whyUnits(
   if (problem === undefined) return undefined;
   const known = fromApi?.cause === 'node' ? fromApi : undefined;
   // If the kubelet runs but reports no status, use its log as the explanation. Skip this if the node is disconnected from the network.
-  const isSilent = known?.next.includes('kubelab reconnect') === true;
+  const isSilent = known?.changes?.some(({ action }) => action === 'start-member') === true;
   if (!problem.isDown && (!isSilent || (await lab.driver.status(lab)).get(name)?.isCut === true))
     return undefined;
   const { cause, answer, next } = problem;
   return { cause, answer, evidence: [...problem.evidence, ...(known?.evidence ?? [])], next };
-}
-
-/** Adds `--name` to the kubelab commands that the diagnosis suggests as the next step, so that they act on this lab. */
-function forLab(explanation: Explanation, { plan }: DriverLab): Explanation {
-  const next = explanation.next.replace(
-    /`(kubelab [^`]+?)( -- [^`]+)?`/g,
-    (_, command: string, rest = '') => `\`${command}${nameFlag(plan)}${rest}\``,
-  );
-  return { ...explanation, next };
 }
 
 async function tableOf({ plan }: DriverLab, client: KubeClient, key: string) {

@@ -1,6 +1,7 @@
 /** For each change that `why` can suggest: a scene that calls for it, and a similar one in which it would be wrong. */
 import { MEMBERS_SCHEDULER } from '@kubelab/api/pods';
 import { CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES } from '../core/forbidden/policy.ts';
+import type { Action } from '../core/why/changes.ts';
 import { GATEWAY_CLASSES, GATEWAYS, HTTP_ROUTES } from '../core/why/gateway-api.ts';
 import * as kinds from '../core/why/kinds.ts';
 import { tlsSecret } from './certificates.ts';
@@ -17,7 +18,6 @@ import {
   type Stored,
 } from './fake-cluster.ts';
 import {
-  ACCOUNTS,
   granted,
   ingress,
   ingressClass,
@@ -31,6 +31,7 @@ import {
 } from './scene.ts';
 
 const { CLAIMS, CONFIG_MAPS, DEPLOYMENTS, JOBS, PODS, REPLICA_SETS, SECRETS, SLICES, VOLUMES } = kinds;
+const { ACCOUNTS } = kinds;
 const labels = { app: 'a' };
 const selector = { matchLabels: labels };
 const crashing = one('a', { status: CRASHED });
@@ -265,7 +266,7 @@ export const ADVICE_SCENES = {
   ),
   'create-priority-class': unless(
     rejected('no PriorityClass with name hihg was found'),
-    make(kind('scheduling.k8s.io', 'priorityclasses', 'PriorityClass'), 'high'),
+    make(kinds.PRIORITY_CLASSES, 'high'),
   ),
   'create-reference-grant': [foreignBackend('b'), foreignBackend('a')],
   'create-tls-secret': unless(tls('shop-tls'), tlsSecret('shop-tsl')),
@@ -414,4 +415,4 @@ export const ADVICE_SCENES = {
     scene('Pod/p', pending('p', 'were unschedulable'), node('up', { unschedulable: true }), tainted('team')),
   ],
   'undo-rollout': unless(updated, make(REPLICA_SETS, 'old', { status: { readyReplicas: 0 } })),
-} satisfies Record<string, [right: Scene, wrong: Scene]>;
+} satisfies Record<Action, [right: Scene, wrong: Scene]>;

@@ -50,7 +50,7 @@ const fromNamespace = (matchLabels: object) =>
     policy('a', { ingress: [{ from: [{ namespaceSelector: { matchLabels } }] }] }),
   );
 const running = { ready: true, restartCount: 0, state: { running: { startedAt: ago(600) } } };
-const job = (...containerStatuses: { name: string; ready: boolean }[]) =>
+const job = (...containerStatuses: { name: string; ready: boolean; state: object }[]) =>
   scene(
     'Job/j',
     make(JOBS, 'j', { spec: { completions: 5 }, status: { succeeded: 1, startTime: ago(600) } }),
@@ -206,6 +206,23 @@ export const FAULT_SCENES: Record<string, Scene> = {
     one('a', { nodeName: 'far', service: { internalTrafficPolicy: 'Local' } }),
   ),
   'a call to a Service that does not exist': scene('front-0 --to http://tracing', front('http://tracing')),
+  'a call to a Service in another namespace that selects nothing': scene(
+    'front-0 --to http://b.m',
+    [...front('http://b.m'), make(NAMESPACES, 'm')],
+    make(
+      SERVICES,
+      'b',
+      {
+        spec: {
+          clusterIP: '10.96.9.9',
+          clusterIPs: ['10.96.9.9'],
+          selector: { app: 'b' },
+          ports: [{ port: 80, protocol: 'TCP' }],
+        },
+      },
+      { namespace: 'm' },
+    ),
+  ),
   'a call to localhost': scene('front-0 --to http://localhost:5432', front('http://localhost:5432')),
   'a call to a workload with 0 replicas': scene('front-0 --to http://a', front(), one('a', { replicas: 0 })),
   'an idle workload with a Service': scene('Service/a', one('a', { replicas: 0 })),
@@ -252,7 +269,7 @@ export const FAULT_SCENES: Record<string, Scene> = {
     make(SLICES, 'a', { endpoints: [] }),
   ),
   'a container that outlives the other one': job(
-    { name: 'work', ...running, ready: false, ...{ state: exit(500, { reason: 'Completed', exitCode: 0 }) } },
+    { name: 'work', ...running, ready: false, state: exit(500, { reason: 'Completed', exitCode: 0 }) },
     { name: 'proxy', ...running },
   ),
   'a Job that has run for a long time': job({ name: 'work', ...running }),
@@ -266,6 +283,14 @@ export const FAULT_SCENES: Record<string, Scene> = {
     policy('front', {
       policyTypes: ['Egress'],
       egress: [DNS_RULE, { to: [{ ipBlock: { cidr: '10.96.7.7/32' } }], ports: [{ port: 80 }] }],
+    }),
+  ),
+  'an ipBlock that leaves out the pods': scene(
+    'front-0 --to http://a',
+    [...front(), ...one('a')],
+    policy('front', {
+      policyTypes: ['Egress'],
+      egress: [DNS_RULE, { to: [{ ipBlock: { cidr: '0.0.0.0/0', except: ['10.0.0.0/16'] } }] }],
     }),
   ),
   'a policy that needs a label that the namespace lacks': fromNamespace({ team: 'shop' }),

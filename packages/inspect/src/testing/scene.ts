@@ -6,7 +6,7 @@ import { accessQuestion, explainAccess, impersonated, readPolicy } from '../core
 import { ROLE_BINDINGS, ROLES } from '../core/forbidden/policy.ts';
 import { followRequest, renderPath } from '../core/path/follow.ts';
 import { diagnose, gather, pathOf, renderDiagnosis, type Subject } from '../core/why/index.ts';
-import { INGRESS_CLASSES, INGRESSES, NETWORK_POLICIES, PODS } from '../core/why/kinds.ts';
+import { ACCOUNTS, INGRESS_CLASSES, INGRESSES, NETWORK_POLICIES, PODS } from '../core/why/kinds.ts';
 import { app, cluster, conditions, make, NOW, type Stored } from './fake-cluster.ts';
 
 export interface Scene {
@@ -58,7 +58,6 @@ export const kind = (group: string, resource: string, name: string) => ({
   resource,
   kind: name,
 });
-export const ACCOUNTS = kind('', 'serviceaccounts', 'ServiceAccount');
 
 /** An application with one replica. */
 export const one = (name: string, options: Parameters<typeof app>[1] = {}) =>

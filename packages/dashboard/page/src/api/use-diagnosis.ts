@@ -34,9 +34,9 @@ export function useDiagnosis<T>(key: string, ask: Question<T>): { found?: T; err
           pauseMs += REFRESH_MS_PER.read;
           return turns.run(() => send(AbortSignal.any([stopped, AbortSignal.timeout(timeoutMs)])));
         };
-        const read = async <R>(path: string) => {
+        const read = async <R>(path: string, accept?: string) => {
           const answer = await inTurn(TIMEOUT_MS.json, (signal) =>
-            readShown<R & { items?: unknown[] }>(path, { signal }),
+            readShown<R & { items?: unknown[] }>(path, { signal, ...(accept && { accept }) }),
           );
           pauseMs += (answer?.items?.length ?? 0) * REFRESH_MS_PER.object;
           return answer;

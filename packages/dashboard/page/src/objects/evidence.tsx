@@ -1,3 +1,5 @@
+import type { Explanation } from '@kubelab/inspect/why';
+
 /** The parts that all answers of `why` share. They can quote a container's log, so they render only text. */
 export function Evidence({ lines }: { lines: readonly string[] }) {
   return (
@@ -11,11 +13,14 @@ export function Evidence({ lines }: { lines: readonly string[] }) {
   );
 }
 
-export function NextStep({ advice }: { advice: string }) {
+export function NextStep({ next, changes = [] }: Pick<Explanation, 'next' | 'changes'>) {
   return (
-    <p class="next-step">
-      <b>Next:</b>{' '}
-      {advice.split('`').map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>))}
-    </p>
+    <>
+      <p class="next-step">
+        <b>Next:</b>{' '}
+        {next.split('`').map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>))}
+      </p>
+      {changes.map(({ yaml }) => yaml && <pre key={yaml}>{yaml}</pre>)}
+    </>
   );
 }

@@ -20,7 +20,7 @@ export function Explained({ subject }: { subject: Subject }) {
     <section class="card block explanation" aria-label="Why">
       <p class="why-head">{summary}</p>
       <Evidence lines={lines} />
-      <NextStep advice={explanation.next} />
+      <NextStep {...explanation} />
     </section>
   );
 }
@@ -37,7 +37,7 @@ function Note({
   return (
     <section class="diagnosis" aria-label="Why">
       <p>
-        <b>{isHealthy ? 'No problem found:' : 'Health unknown:'}</b> {summary}
+        <b>{isHealthy ? 'No problem reported:' : 'Health unknown:'}</b> {summary}
       </p>
       <Evidence lines={lines} />
     </section>

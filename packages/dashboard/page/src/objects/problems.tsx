@@ -13,7 +13,7 @@ export function Problems({ namespace }: { namespace?: string }) {
   const { found, error } = useDiagnosis(namespace ?? '', async (read, nowMs, readText) =>
     (await import('./live-questions.ts')).scan(read, namespace, nowMs, readText),
   );
-  const { problems = [], unread = [] } = found ?? {};
+  const { problems = [], warnings = [], details = [], unread = [] } = found ?? {};
   return (
     <section class="problems" aria-label="Problems">
       <h2 class="label">Problems</h2>
@@ -30,6 +30,15 @@ export function Problems({ namespace }: { namespace?: string }) {
           <code>kubelab why -A</code> also lists the other {problems.length - PROBLEMS_MAX}.
         </p>
       )}
+      {warnings.slice(0, PROBLEMS_MAX).map((each) => (
+        <Problem key={`? ${hrefOf(each.subject)} ${each.explanation.cause}`} {...each} isPossible />
+      ))}
+      {details.length > 0 && (
+        <details>
+          <summary>What was checked</summary>
+          <Evidence lines={details} />
+        </details>
+      )}
       {unread.length > 0 && (
         <details>
           <summary>What could not be read</summary>
@@ -40,14 +49,15 @@ export function Problems({ namespace }: { namespace?: string }) {
   );
 }
 
-function Problem({ subject, explanation, affected }: ScanFinding) {
+function Problem({ subject, explanation, affected, isPossible }: ScanFinding & { isPossible?: boolean }) {
   return (
     <details class="card problem">
       <summary>
+        {isPossible && 'Possible problem: '}
         <b>{titleOf(subject)}</b> {explanation.answer}
       </summary>
       <Evidence lines={explanation.evidence} />
-      <NextStep advice={explanation.next} />
+      <NextStep {...explanation} />
       <p>
         <b>Affects:</b>{' '}
         {[subject, ...affected.slice(0, AFFECTED_MAX)].map((each) => (

@@ -66,8 +66,8 @@ function Path({ from, to }: Props & { readonly to: string }) {
           </li>
         ))}
       </ol>
-      <Evidence lines={found.unread} />
-      {found.next !== undefined && <NextStep advice={found.next} />}
+      <Evidence lines={found.unchecked === undefined ? found.unread : [`not checked: ${found.unchecked}`]} />
+      {found.next !== undefined && <NextStep next={found.next} changes={found.changes} />}
     </>
   );
 }

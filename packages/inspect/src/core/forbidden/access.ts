@@ -3,7 +3,8 @@ import type { PolicyRule, SubjectAccessReviewStatus } from '@kubelab/api';
 import { type RequestAttributes, userKeys } from '@kubelab/api/rbac';
 import { plainText } from '../plain-text.ts';
 import type { Cause } from '../why/causes.ts';
-import type { Diagnosis } from '../why/explain.ts';
+import { advise, type Steps } from '../why/changes.ts';
+import { type Diagnosis, sanitizedSteps } from '../why/explain.ts';
 import { some } from '../why/facts.ts';
 import { grantCommand } from './grant.ts';
 import { nearestRule } from './nearest-rule.ts';
@@ -36,9 +37,14 @@ export function explainAccess(
     const details = [...(granted?.evidence ?? []), ...remarks].map(safe);
     return { outcome: 'healthy', summary, details, unread: [], explanation: undefined };
   }
-  const problem = (cause: Cause, reason: string, evidence: readonly string[], next: string): Diagnosis => {
+  const problem = (cause: Cause, reason: string, evidence: readonly string[], next: Steps): Diagnosis => {
     const answer = safe(`${verdict} ${reason}`);
-    const explanation = { cause, answer, evidence: [...evidence, ...remarks].map(safe), next: safe(next) };
+    const explanation = {
+      cause,
+      answer,
+      evidence: [...evidence, ...remarks].map(safe),
+      ...sanitizedSteps(next),
+    };
     return { outcome: 'problem', summary: answer, details: [], unread: [], explanation };
   };
   if (granted !== undefined || review.denied === true)
@@ -46,7 +52,7 @@ export function explainAccess(
       'authorizer',
       'RBAC is not the reason: another authorizer denies the request, or RBAC is disabled.',
       granted?.evidence ?? [],
-      "Check the API server's --authorization-mode or --authorization-config.",
+      advise`Check the API server's --authorization-mode or --authorization-config.`,
     );
   const grant = {
     rule: exactRule(request),
@@ -54,7 +60,9 @@ export function explainAccess(
     namespace: request.namespace,
     isServed: served !== undefined,
   };
-  const next = `${notes.length > 0 ? 'Check the note above. ' : ''}To grant only this permission, run ${grantCommand(policy, grant)}.`;
+  const next = question.isMisspelled
+    ? advise`Correct the question as the note says, and ask again.`
+    : advise`${notes.length > 0 ? 'Check the note above.' : ''} To grant this permission, run ${grantCommand(policy, grant)}.`;
   if (found?.differences[0] !== undefined)
     return problem(
       found.differences[0].cause,

@@ -1,4 +1,5 @@
 import type { PolicyRule, Subject } from '@kubelab/api';
+import { change, type Change } from '../why/changes.ts';
 import { type AnyObject, nameOf, shellWords } from '../why/facts.ts';
 import { type Policy, RBAC_GROUP, VERBS } from './policy.ts';
 
@@ -13,10 +14,10 @@ interface Grant {
 }
 
 /**
- * Returns a command, in backticks, that grants exactly one rule. It creates a role and a binding, because
+ * Returns a command that grants exactly one rule. It creates a role and a binding, because
  * changing an existing role would affect everyone who is bound to it.
  */
-export function grantCommand(policy: Policy, { rule, subjects, namespace, isServed }: Grant): string {
+export function grantCommand(policy: Policy, { rule, subjects, namespace, isServed }: Grant): Change {
   const [target = ''] = rule.resources ?? rule.nonResourceURLs ?? [];
   const name = freeName(policy, namespace, `${subjects[0]?.name} ${rule.verbs[0]} ${target}`);
   const kubectl = (...words: string[]) =>
@@ -38,7 +39,32 @@ export function grantCommand(policy: Policy, { rule, subjects, namespace, isServ
   const who = subjects.map(
     (each) => `--${each.kind.toLowerCase()}=${each.namespace ? `${each.namespace}:` : ''}${each.name}`,
   );
-  return `\`${role} && ${kubectl(`${word}binding`, name, `--${word}=${name}`, ...who)}\``;
+  const binding = kubectl(`${word}binding`, name, `--${word}=${name}`, ...who);
+  return change('grant', `\`${role} && ${binding}\``, riskOf(rule, namespace));
+}
+
+/** Permissions that lead to others, as patterns over `VERB RESOURCE`. */
+const ESCALATIONS: readonly (readonly [RegExp, string])[] = [
+  [/^(bind|escalate|impersonate) |^\* \*$/, "lets the subject obtain other users' permissions"],
+  [/^(create|\*) serviceaccounts\/token$/, 'lets the subject act as a ServiceAccount'],
+  [/^(create|\*) secrets$/, 'lets the subject create tokens for ServiceAccounts'],
+  [/ (pods\/(exec|attach)|nodes\/proxy)$/, 'gives access to running containers and their credentials'],
+  [
+    /^(create|update|patch|\*) (pods(\/ephemeral\w+)?|(cron)?jobs|deployments|(daemon|replica|stateful)sets|replication\w+)$/,
+    'lets the subject run pods, which can use any Secret and ServiceAccount of their namespace',
+  ],
+  [
+    /^(create|update|patch|\*) (persistentvolumes|\w+webhookconfigurations)$/,
+    "can give access to other workloads' data",
+  ],
+];
+
+function riskOf({ verbs, resources = [], resourceNames = [] }: PolicyRule, namespace: string): string {
+  const has = (pattern: RegExp) => verbs.some((verb) => pattern.test(`${verb} ${resources[0]}`));
+  if (resourceNames.length === 0 && has(/^(get|list|watch|\*) (secrets|\*)$/))
+    return `Even a list or watch reveals the data of every Secret in ${namespace === '' ? 'the cluster' : `namespace ${namespace}`}.`;
+  const effect = ESCALATIONS.find(([pattern]) => has(pattern))?.[1];
+  return effect === undefined ? '' : `This also ${effect}.`;
 }
 
 /** Also avoids the name of a missing role, because the bindings that refer to it would get the new rule. */

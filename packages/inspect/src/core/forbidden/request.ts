@@ -17,6 +17,8 @@ export interface AccessQuestion {
   readonly served: DiscoveredResource | undefined;
   /** Remarks about arguments that may not mean what the user intended. */
   readonly notes: readonly string[];
+  /** True if the verb or the resource resembles a known one, so that a grant would help nobody. */
+  readonly isMisspelled?: boolean;
 }
 
 /** Cluster-scoped resources that exist only in authorization checks. */
@@ -77,6 +79,14 @@ export function accessQuestion(
     request: { isResource: true, path: '', verb, group, resource, subresource, name, namespace: scope },
     served,
     notes,
+    isMisspelled:
+      (isUnknown &&
+        nearest(
+          type,
+          resources.map((each) => each.resource),
+        ) !== undefined) ||
+      (![...VERBS, ...SPECIAL_VERBS].includes(verb) &&
+        (COMMANDS.has(verb) || nearest(verb, VERBS) !== undefined)),
   };
 }
 

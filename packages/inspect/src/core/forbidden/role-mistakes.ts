@@ -2,7 +2,8 @@
 import type { PolicyRule } from '@kubelab/api';
 import type { DiscoveredResource } from '@kubelab/api/discovery';
 import { hasOrAll, subjectKeys } from '@kubelab/api/rbac';
-import { because, type Explanation, kubectlIn } from '../why/facts.ts';
+import { advise, change } from '../why/changes.ts';
+import { type Advice, because, type Explanation, kubectlIn } from '../why/facts.ts';
 import { grantCommand } from './grant.ts';
 import {
   type AnyRole,
@@ -95,7 +96,7 @@ export function explainMistake(role: AnyRole, mistake: Mistake, policy: Policy):
   });
   if (bindings.length > 0 && subjects.length === 0) return undefined;
   const value = { ...rule, apiGroups: [group], resources: [resource] };
-  const explained = (reason: string, next: string) =>
+  const explained = (reason: string, next: Advice) =>
     because(
       cause,
       `${roleTitle(role)} grants no access to ${resource}: ${reason}.`,
@@ -108,9 +109,9 @@ export function explainMistake(role: AnyRole, mistake: Mistake, policy: Policy):
       'they are cluster-scoped, and a Role applies only in its namespace',
       subjects.length === 0
         ? 'Move the rule to a ClusterRole, and bind that with a ClusterRoleBinding.'
-        : `If that access is needed, grant it with ${grantCommand(policy, grant)}. Otherwise, remove the entry.`,
+        : advise`If that access is needed, grant it with ${grantCommand(policy, grant)}. Otherwise, remove the entry.`,
     );
-  const change =
+  const patch =
     rule.resources?.length === 1
       ? { op: 'replace', path: `/rules/${role.rules?.indexOf(rule)}`, value }
       : { op: 'add', path: '/rules/-', value };
@@ -121,12 +122,12 @@ export function explainMistake(role: AnyRole, mistake: Mistake, policy: Policy):
     target,
     '--type=json',
     '-p',
-    JSON.stringify([change]),
+    JSON.stringify([patch]),
   );
   return explained(
     cause === 'rbac-api-group'
       ? `they are in the API group "${group}", which the rule does not list`
       : `the rule says "${entry}", but RBAC accepts only the lowercase plural`,
-    `If that access is needed, correct the role with ${command}. Otherwise, remove the entry.`,
+    advise`If that access is needed, correct the role with ${change('correct-role', command)}. Otherwise, remove the entry.`,
   );
 }

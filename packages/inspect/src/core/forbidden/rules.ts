@@ -2,6 +2,7 @@
 import type { Subject } from '@kubelab/api';
 import { subjectKeys } from '@kubelab/api/rbac';
 import { nearest } from '@kubelab/component-base/flags';
+import { advise, change } from '../why/changes.ts';
 import {
   address,
   type AnyObject,
@@ -15,7 +16,7 @@ import {
   through,
   title,
 } from '../why/facts.ts';
-import type { Kind } from '../why/kinds.ts';
+import { ACCOUNTS } from '../why/kinds.ts';
 import { type Known, type Lookup, type Rules, subjectOf } from '../why/rules.ts';
 import {
   type AnyRole,
@@ -34,7 +35,6 @@ import {
 } from './policy.ts';
 import { explainMistake, findMistakes, type Mistake } from './role-mistakes.ts';
 
-const ACCOUNTS: Kind = { group: '', version: 'v1', resource: 'serviceaccounts', kind: 'ServiceAccount' };
 const NOT_EXAMINED = 'but no particular request (ask "kubelab why can-i")';
 
 export const roleRules: Rules<AnyRole, { mistakes: Mistake[]; policy: Policy }> = {
@@ -121,15 +121,16 @@ function whyNoRole(facts: Known<Binding>, roles: readonly AnyRole[]): Explanatio
       'rbac-role',
       answer,
       [],
-      `Create the role, or delete the binding with ${kubectl(facts, 'delete', address(facts))}.`,
+      advise`Create the role, or delete the binding with ${change('delete-binding', kubectl(facts, 'delete', address(facts)))}.`,
     );
-  const change = JSON.stringify({ roleRef: { kind: roleKind(meant).kind, name } });
-  const changed = kubectl(facts, 'patch', address(facts), '-p', change, '--dry-run=client', '-o', 'json');
+  const patch = JSON.stringify({ roleRef: { kind: roleKind(meant).kind, name } });
+  const changed = kubectl(facts, 'patch', address(facts), '-p', patch, '--dry-run=client', '-o', 'json');
+  const recreate = change('recreate-binding', `${changed.slice(0, -1)} | kubectl replace --force -f -\``);
   return because(
     'rbac-role',
     answer,
     [`nearest: ${roleTitle(meant)}`],
-    `A roleRef is immutable. To use that role, recreate the binding with ${changed.slice(0, -1)} | kubectl replace --force -f -\`.`,
+    advise`A roleRef is immutable. If you meant that role, recreate the binding with ${recreate}.`,
   );
 }
 
@@ -157,13 +158,13 @@ function whyNoAccount(facts: Known<Binding, BindingFacts>): Finding | undefined 
       namesakes.find(({ namespace }) => namespace === object.metadata.namespace) ??
       (isUseless ? guess : undefined);
     if (value === undefined) continue;
-    const change = [{ op: 'replace', path: `/subjects/${subjects.indexOf(subjectTitle(subject))}`, value }];
-    const command = kubectl(facts, 'patch', address(facts), '--type=json', '-p', JSON.stringify(change));
+    const patch = [{ op: 'replace', path: `/subjects/${subjects.indexOf(subjectTitle(subject))}`, value }];
+    const command = kubectl(facts, 'patch', address(facts), '--type=json', '-p', JSON.stringify(patch));
     return because(
       'rbac-subject',
       answer(subject),
       [`nearest: ${subjectTitle(value)}`],
-      `If you meant that account, run ${command}.`,
+      advise`If you meant that account, run ${change('correct-subject', command)}.`,
     );
   }
   const local = missing.find(({ namespace }) => namespace === object.metadata.namespace);
@@ -172,7 +173,7 @@ function whyNoAccount(facts: Known<Binding, BindingFacts>): Finding | undefined 
       'rbac-subject',
       answer(local),
       [],
-      `Create it with ${kubectl(facts, 'create', 'serviceaccount', local.name)}, or delete the binding.`,
+      advise`Create it with ${change('create-account', kubectl(facts, 'create', 'serviceaccount', local.name))}, or delete the binding.`,
     );
   return (
     missing[0] &&

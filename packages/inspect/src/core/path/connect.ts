@@ -6,8 +6,10 @@ import { isPodReady } from '@kubelab/api/pods';
 import type { RoutePrediction } from '@kubelab/api/route-prediction';
 import { isWithin, servicePorts, type Target, virtualAddresses } from '@kubelab/api/service-ports';
 import { hostPort, ipFamilyOf } from '@kubelab/component-base/ip';
+import { advise, change } from '../why/changes.ts';
 import { nameOf, patchIn, some } from '../why/facts.ts';
 import { SERVICES } from '../why/kinds.ts';
+import { checkCertificates } from './certificates.ts';
 import { ipLike, keyOf, type Trip, urlWith } from './cluster.ts';
 import { checkSocket, portAdvice, withDiagnosis } from './listeners.ts';
 import { checkPolicies, dnsAddresses } from './policies.ts';
@@ -182,6 +184,11 @@ async function throughService(
   if (isInternal && entry !== undefined) targets = port.internal;
   const field = isInternal ? 'internalTrafficPolicy' : 'externalTrafficPolicy';
   const notLocal = (reason: string) => {
+    const hasUnreadyPod = trip
+      .slices(keyOf(service))
+      .some(({ endpoints }) =>
+        endpoints?.some(({ nodeName, conditions }) => nodeName === name && conditions?.ready === false),
+      );
     const command = patchIn(service.metadata.namespace, `service/${nameOf(service)}`, {
       spec: { [field]: 'Cluster' },
     });
@@ -189,7 +196,9 @@ async function throughService(
       'Service',
       'traffic-policy',
       `${title} has ${field}: Local, and ${reason}.`,
-      `Use the pods of all nodes with ${command}, or use a node that runs one.`,
+      hasUnreadyPod
+        ? `Find out why its pod on ${name} is not ready, with \`kubelab why -n ${service.metadata.namespace}\`.`
+        : advise`Use the pods of all nodes with ${change('spread-traffic', command)}, or use a node that runs one.`,
     );
   };
   if (targets.length === 0 && port.everywhere.length > 0)
@@ -249,7 +258,7 @@ async function toEndpoints(
       'Service',
       `${title} goes to ${some(targets.map(({ address, port }) => hostPort(address, port)))}.`,
     ),
-    ...steps.map((step) => (next !== undefined && isWrongPort(step) ? { ...step, next } : step)),
+    ...steps.map((step) => (next !== undefined && isWrongPort(step) ? { ...step, ...next } : step)),
   ];
 }
 
@@ -314,7 +323,11 @@ async function onNode(trip: Trip, node: Node, to: Target): Promise<Step[]> {
   const isFromController = trip.client === undefined && trip.node !== undefined;
   const sources = { ...trip, place: { clusterDomain: trip.clusterDomain, nodeIps: [] } };
   const route = isFromController ? undefined : await trip.predictRoute?.({ ...trip, port, sources });
-  if (route !== undefined) return throughRoute({ ...trip, client: undefined, node }, route);
+  if (route !== undefined)
+    return [
+      ...(await checkCertificates(trip)),
+      ...(await throughRoute({ ...trip, client: undefined, node }, route)),
+    ];
   // A hostNetwork pod shows all sockets of its node, but not which program has them.
   const socket = onHost[0] && (await checkSocket(trip, onHost[0], to));
   if (socket?.status !== 'ok' && port >= 30_000 && port <= 32_767) {
@@ -362,7 +375,7 @@ async function throughRoute(
         text,
         fix === undefined
           ? next
-          : `${next} Run ${replaceIn(fix.namespace, fix.object, fix.path, fix.value)}.`,
+          : advise`${next} Run ${change('correct-route', replaceIn(fix.namespace, fix.object, fix.path, fix.value), fix.risk)}.`,
       ),
     ];
   const rest = await worstOf(backends, async (backend) => {

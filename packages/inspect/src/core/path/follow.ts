@@ -7,6 +7,8 @@ import { errorMessage } from '@kubelab/component-base/errors';
 import { ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
 import { plainText } from '../plain-text.ts';
 import type { Cause } from '../why/causes.ts';
+import type { Change } from '../why/changes.ts';
+import { sanitizedSteps, stepLines } from '../why/explain.ts';
 import { nameOf } from '../why/facts.ts';
 import { remembering } from '../why/gather.ts';
 import { PODS, pathOf, type Read } from '../why/kinds.ts';
@@ -46,7 +48,10 @@ export interface RequestPath {
   /** True if only some connection attempts are known to fail. */
   readonly isPartial: boolean;
   readonly next: string | undefined;
+  readonly changes?: readonly Change[] | undefined;
   readonly unread: readonly string[];
+  /** What can still make the request fail, if no step does. */
+  readonly unchecked?: string | undefined;
 }
 
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 };
@@ -107,7 +112,12 @@ export async function followRequest(source: Read, request: PathRequest, nowMs: n
         : { steps: [], addresses: [host] };
     return [...steps, ...found.steps, ...(await toAddresses(trip, found, port))];
   };
-  return summarize((await follow().catch(note)) ?? [], [...unread]);
+  const path = summarize((await follow().catch(note)) ?? [], [...unread]);
+  const issuer = path.steps.some(({ name }) => name === 'Route')
+    ? "the certificate's issuer"
+    : "the server's certificate";
+  const unchecked = `the application's answer${url.protocol === 'https:' ? `, and ${issuer}` : ''}`;
+  return path.outcome === 'healthy' ? { ...path, unchecked } : path;
 }
 
 async function toAddresses(
@@ -194,6 +204,12 @@ async function fromOutside(trip: Trip, host: string, port: number): Promise<Step
   return toNodes(`Assuming that the client resolves ${host} to a node.`, port);
 }
 
+/** These names alone would suggest an Ingress object. */
+const PLACES: Partial<Record<Step['name'], string>> = {
+  Egress: "client's NetworkPolicy",
+  Ingress: "server's NetworkPolicy",
+};
+
 function summarize(all: readonly Step[], unread: readonly string[]): RequestPath {
   const safe = (text: string) => plainText(text.replace(/\s+/g, ' '));
   const failure = failureIn(all);
@@ -205,31 +221,35 @@ function summarize(all: readonly Step[], unread: readonly string[]): RequestPath
     doubt === undefined
       ? 'Nothing blocks the request.'
       : `It is not known whether the request arrives: ${doubt}`;
+  const place = failure && (PLACES[failure.name] ?? `${failure.name} step`);
   if (failure !== undefined)
-    summary = `${isPartial ? 'Some connection attempts fail' : 'The request fails'} at the ${failure.name} step: ${failure.text}`;
+    summary = `${isPartial ? 'Some connection attempts fail' : 'The request fails'} at the ${place}: ${failure.text}`;
   return {
     outcome: failure === undefined ? (doubt === undefined ? 'healthy' : 'unknown') : 'problem',
     summary: safe(summary),
     steps: steps.map(({ name, status, text }) => ({ name, status, text: safe(text) })),
     cause: failure?.cause,
     isPartial,
-    next: failure?.next && safe(failure.next),
+    ...(failure?.next === undefined
+      ? { next: undefined, changes: [] }
+      : sanitizedSteps({ ...failure, next: failure.next })),
     unread: unread.map(safe),
   };
 }
 
 const MARKS = { ok: '✔', failed: '✘', unknown: '?' } as const;
 
-export function renderPath({ summary, steps, unread, next }: RequestPath): string {
+export function renderPath({ summary, steps, unread, unchecked, next, changes }: RequestPath): string {
   const lines = [
     ...steps.map(({ name, status, text }) => `${MARKS[status]} ${name.padEnd(8)} ${text}`),
     ...unread,
+    ...(unchecked === undefined ? [] : [`not checked: ${unchecked}`]),
   ];
   // The steps have the rest of the summary.
   return [
     summary.replace(/: .*/, '.'),
     ...lines.map((line) => `  ${line}`),
-    ...(next === undefined ? [] : [`Next: ${next}`]),
+    ...(next === undefined ? [] : stepLines({ next, changes })),
     '',
   ].join('\n');
 }

@@ -3,10 +3,13 @@ import type { Pod, Service } from '@kubelab/api';
 import { isNodeReady } from '@kubelab/api/conditions';
 import type { Target } from '@kubelab/api/service-ports';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
+import { advise, change, type Steps } from '../why/changes.ts';
 import { diagnose } from '../why/explain.ts';
 import { type AnyObject, nameOf, some } from '../why/facts.ts';
 import { gather } from '../why/gather.ts';
 import { type Kind, PODS } from '../why/kinds.ts';
+import { containerPorts } from '../why/pods.ts';
+import { isTargetWrong, portCandidates } from '../why/service-ports.ts';
 import type { Trip } from './cluster.ts';
 import { acceptsAt, isLoopback, type PodSockets, readSockets, socketText } from './sockets.ts';
 import { failed, passed, replaceIn, type Step, unsure } from './steps.ts';
@@ -22,9 +25,9 @@ export async function withDiagnosis(
   const { explanation, unread } = diagnose(await gather(trip.read, subject, trip.nowMs, trip.readText));
   for (const line of unread) trip.unread.add(line);
   if (explanation === undefined) return step;
-  const { cause, answer, evidence, next } = explanation;
+  const { cause, answer, evidence } = explanation;
   const details = evidence.length === 0 ? '' : ` (${evidence.slice(0, 3).join('; ')})`;
-  return failed(step.name, cause, `${step.text} ${answer}${details}`, next);
+  return failed(step.name, cause, `${step.text} ${answer}${details}`, explanation);
 }
 
 async function socketsOf(trip: Trip, pod: Pod): Promise<PodSockets> {
@@ -74,14 +77,19 @@ export async function portAdvice(
   service: Service,
   index: number,
   targets: readonly Target[],
-): Promise<string | undefined> {
+): Promise<Steps | undefined> {
   const { ports = [], selector } = service.spec;
-  const { protocol = 'TCP' } = ports[index] ?? {};
+  const { protocol = 'TCP', name } = ports[index] ?? {};
   const choices = new Set<number | string>();
   for (const { address, port } of targets) {
     const pod = trip.podAt(address);
     const found = pod && (await socketsOf(trip, pod));
-    if (found === undefined || 'unknown' in found || acceptsAt(found.sockets, protocol, address, port))
+    if (
+      pod === undefined ||
+      found === undefined ||
+      'unknown' in found ||
+      acceptsAt(found.sockets, protocol, address, port)
+    )
       return undefined;
     const open = found.sockets
       .map((one) => one.port)
@@ -90,6 +98,13 @@ export async function portAdvice(
       protocol === trip.protocol ? !ports.some(({ targetPort }) => targetPort === one) : one === port,
     );
     if (fitting.length === 0) return undefined;
+    if (protocol === trip.protocol && !fitting.every((one) => isTargetWrong(pod, port, one, name)))
+      return { next: portCandidates(port, fitting), changes: [] };
+    // If the pod declares the Service's protocol, other clients may use it.
+    const isDeclared = containerPorts([pod]).some(
+      (one) => one.containerPort === port && (one.protocol ?? 'TCP') === protocol,
+    );
+    if (protocol !== trip.protocol && isDeclared) return undefined;
     for (const one of fitting) choices.add(protocol === trip.protocol ? one : trip.protocol);
   }
   const [value] = choices;
@@ -101,5 +116,5 @@ export async function portAdvice(
     `/spec/ports/${index}/${field}`,
     value,
   );
-  return `Set the Service's ${field} to ${value} with ${command}.`;
+  return advise`Set the Service's ${field} to ${value} with ${change(field === 'protocol' ? 'set-protocol' : 'set-target-port', command)}.`;
 }

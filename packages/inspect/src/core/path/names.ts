@@ -1,7 +1,9 @@
 /** Resolves a host name as a pod would: with /etc/hosts, the search list of its resolv.conf, and cluster DNS. */
-import type { Pod } from '@kubelab/api';
+import type { Pod, Service } from '@kubelab/api';
 import { parseCorefile } from '@kubelab/api/corefile';
 import { answerFromZone, type ClusterView } from '@kubelab/api/dns-zone';
+import { labelSetMatcher } from '@kubelab/api/labels';
+import { controllerOf } from '@kubelab/api/owners';
 import { podDns, podDomain, podHostname } from '@kubelab/api/pod-dns';
 import { canonicalAddress } from '@kubelab/api/service-ports';
 import { nameOf, some } from '../why/facts.ts';
@@ -109,7 +111,9 @@ export async function resolveInPod(
   const empty = answers.map(({ name }) => serviceNamed(trip, name)).find(Boolean);
   const [only] = namesakes;
   let last: Step;
-  if (empty?.spec.clusterIP === 'None') {
+  const misnamed = empty && whyNoPodRecord(trip, host, empty);
+  if (misnamed !== undefined) last = misnamed;
+  else if (empty?.spec.clusterIP === 'None') {
     const text = `${host} does not resolve, because the headless Service ${keyOf(empty)} has no ready endpoint for it.`;
     last = await withDiagnosis(
       trip,
@@ -151,6 +155,35 @@ export async function resolveInPod(
     );
   }
   return { steps: [...steps, last] };
+}
+
+/** A pod only has a name below the Service that is its `subdomain`. A StatefulSet sets that field from `serviceName`. */
+function whyNoPodRecord(trip: Trip, host: string, service: Service): Step | undefined {
+  const { namespace, name } = service.metadata;
+  const selector = labelSetMatcher(service.spec.selector);
+  const pod = trip.running.find(
+    (each) =>
+      each.metadata.namespace === namespace &&
+      selector.matches(each.metadata.labels) &&
+      host.startsWith(`${podHostname(each)}.${name}`),
+  );
+  if (pod === undefined || pod.spec.subdomain === name) return undefined;
+  const owner = controllerOf(pod);
+  const [who, field] =
+    owner?.kind === 'StatefulSet'
+      ? [`StatefulSet ${owner.name}`, 'serviceName']
+      : [`pod ${nameOf(pod)}`, 'subdomain'];
+  const { subdomain } = pod.spec;
+  return failed(
+    'DNS',
+    'dns-name',
+    `${host} does not resolve, because ${who} has ${subdomain ? `the ${field} ${subdomain}` : `no ${field}`}, ` +
+      `but the Service is named ${name}.`,
+    `Make the names equal. The field cannot be changed, so either recreate ${who} with \`${field}: ${name}\`, which stops its containers` +
+      (subdomain
+        ? `, or create a headless Service named ${subdomain} and use that name in the address.`
+        : '.'),
+  );
 }
 
 /** Returns the Service that a full name, or the name of one of its endpoints, refers to. */

@@ -1,5 +1,5 @@
 /** Decides whether NetworkPolicies allow a connection, and finds the rule that comes nearest. */
-import type { NetworkPolicy, Pod } from '@kubelab/api';
+import type { Pod } from '@kubelab/api';
 import { cniPluginsOf, otherEnforcerOf } from '@kubelab/api/cni';
 import {
   type Direction,
@@ -11,14 +11,10 @@ import {
 } from '@kubelab/api/policy-model';
 import { hostNetwork, isWithin, type Target } from '@kubelab/api/service-ports';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
-import { kubectlIn, nameOf, shellWords, some } from '../why/facts.ts';
+import { nameOf, some } from '../why/facts.ts';
 import { ipLike, ipsOf, keyOf, type Trip } from './cluster.ts';
+import { explainDenial, type Rule, stableLabels } from './policy-advice.ts';
 import { failed, passed, type Step, unsure } from './steps.ts';
-
-type Rule = ReturnType<typeof rulesOf>[number] & { readonly policy: string };
-
-/** Labels that differ between the replicas or revisions of a workload. */
-const CHANGING_LABELS = /(template-hash|template-generation|revision-hash|controller-uid|pod-name|-index)$/;
 
 export function dnsAddresses({ slices }: Trip): string[] {
   return slices('kube-system/kube-dns').flatMap(({ endpoints }) =>
@@ -58,7 +54,7 @@ export function checkPolicies(
     return passed(name, `No NetworkPolicy restricts the ${direction} of ${nameOf(pod)}.`);
 
   const rules = policies.flatMap((policy) =>
-    rulesOf(policy, direction).map((rule) => ({ ...rule, policy: nameOf(policy) })),
+    rulesOf(policy, direction).map((rule, index) => ({ ...rule, index, policy: nameOf(policy) })),
   );
   const hasPort = ({ ports }: Rule) =>
     ports.length === 0 ||
@@ -111,7 +107,19 @@ export function checkPolicies(
       `Only some source addresses pass ${names}, and the address that ${target} sees is not known.`,
     );
 
-  const text = `${names} ${does} not allow ${what}.${nearestRule(rules, open, (rule) => hasPeer(rule, other))}`;
+  const { mistake, next } = explainDenial({
+    trip,
+    direction,
+    pod,
+    to,
+    rules,
+    open,
+    peer,
+    other,
+    policy: policies[0],
+    admits: (peers, address = other) => hasPeer({ peers }, address),
+  });
+  const text = `${names} ${does} not allow ${what}. ${mistake}`.trim();
   const node = trip.nodeNamed(pod.spec.nodeName);
   const enforcer = otherEnforcerOf(node);
   const plugin = enforcer ?? cniPluginsOf(node)[0];
@@ -120,41 +128,7 @@ export function checkPolicies(
     return unsure(name, `${text} kubelab cannot see how that is enforced with ${plugin}.`);
   const note =
     enforcer === undefined ? '' : ` kubelab cannot see whether ${enforcer}'s own policies override that.`;
-  const ports = (to.port === 53 ? ['UDP', 'TCP'] : [trip.protocol]).map((protocol) => ({
-    protocol,
-    port: to.port,
-  }));
-  const next =
-    peer.entry === undefined
-      ? `Add an ${direction} rule for ${peer.name}: select a pod by its labels, and anything else with an ipBlock.`
-      : `If this connection is intended, allow it with ${allowCommand(policies[0], pod, direction, peer.entry, ports)}.`;
   return failed(name, 'network-policy', text + note, next);
-}
-
-function nearestRule(
-  all: readonly Rule[],
-  open: readonly Rule[],
-  matches: (rule: Pick<Rule, 'peers'>) => boolean,
-): string {
-  for (const { policy, peers } of open)
-    for (const { podSelector, namespaceSelector } of peers) {
-      if (podSelector === undefined) continue;
-      const hasLabels = matches({ peers: [{ podSelector, namespaceSelector: {} }] });
-      if (namespaceSelector === undefined) {
-        if (hasLabels)
-          return ` A podSelector in ${policy} matches, but without a namespaceSelector it covers only the policy's namespace.`;
-      } else if (hasLabels || matches({ peers: [{ namespaceSelector }] }))
-        return (
-          ` In ${policy}, a namespaceSelector and a podSelector are in one list item, so both must match (AND), ` +
-          `but only the ${hasLabels ? 'podSelector' : 'namespaceSelector'} does. Separate items would mean OR.`
-        );
-    }
-  const near = all.find(matches);
-  if (near === undefined) return '';
-  const ports = near.ports.map(
-    ({ protocol = 'TCP', port = 'ports', endPort }) => `${protocol} ${port}${endPort ? `-${endPort}` : ''}`,
-  );
-  return ` The nearest rule, in ${near.policy}, allows only ${some(ports)}. Policies see the pod's port, not the Service's.`;
 }
 
 /** Names the other end of a connection. `entry` selects it in a rule, if that is possible without selecting much else. */
@@ -163,8 +137,8 @@ function describePeer(
   direction: Direction,
   address: string | undefined,
   port: number,
-): { name: string; entry?: object | undefined } {
-  const pods = (namespace: string | undefined, matchLabels: object) =>
+): { name: string; entry?: Rule['peers'][number] | undefined } {
+  const pods = (namespace = '', matchLabels: Record<string, string> = {}) =>
     Object.keys(matchLabels).length === 0
       ? undefined
       : {
@@ -182,32 +156,4 @@ function describePeer(
     name: node === undefined ? address : `${nameOf(node)} (${address})`,
     entry: { ipBlock: { cidr: hostNetwork(address) } },
   };
-}
-
-function stableLabels({ metadata: { labels = {} } }: Pod) {
-  return Object.fromEntries(Object.entries(labels).filter(([key]) => !CHANGING_LABELS.test(key)));
-}
-
-/** The new policy selects a subset of the pods that `existing` selects, so it isolates no further pod. */
-function allowCommand(
-  existing: NetworkPolicy,
-  pod: Pod,
-  direction: Direction,
-  peer: object,
-  ports: object[],
-): string {
-  const { podSelector } = existing.spec;
-  const spec = {
-    podSelector: { ...podSelector, matchLabels: { ...podSelector?.matchLabels, ...stableLabels(pod) } },
-    ...(direction === 'egress'
-      ? { policyTypes: ['Egress'], egress: [{ to: [peer], ports }] }
-      : { ingress: [{ from: [peer], ports }] }),
-  };
-  const policy = {
-    apiVersion: 'networking.k8s.io/v1',
-    kind: 'NetworkPolicy',
-    metadata: { generateName: `allow-${direction}-` },
-    spec,
-  };
-  return `\`${shellWords('echo', JSON.stringify(policy))} | ${kubectlIn(pod.metadata.namespace, 'create', '-f', '-').slice(1)}`;
 }

@@ -1,4 +1,5 @@
 import type { Cause } from '../why/causes.ts';
+import type { Steps } from '../why/changes.ts';
 import { kubectlIn } from '../why/facts.ts';
 
 export interface PathStep {
@@ -7,6 +8,7 @@ export interface PathStep {
     | 'Client'
     | 'DNS'
     | 'Address'
+    | 'TLS'
     | 'Route'
     | 'Service'
     | 'Egress'
@@ -17,9 +19,9 @@ export interface PathStep {
   readonly text: string;
 }
 
-export interface Step extends PathStep {
+export interface Step extends PathStep, Partial<Steps> {
   readonly cause?: Cause;
-  readonly next?: string;
+
   /** True if the request can also take a way on which no step is known to fail. */
   readonly isPartial?: boolean;
 }
@@ -32,8 +34,9 @@ export function unsure(name: Step['name'], text: string): Step {
   return { name, status: 'unknown', text };
 }
 
-export function failed(name: Step['name'], cause: Cause, text: string, next: string): Step {
-  return { name, status: 'failed', cause, text, next };
+export function failed(name: Step['name'], cause: Cause, text: string, advice: string | Steps): Step {
+  const { next, changes } = typeof advice === 'string' ? { next: advice, changes: [] } : advice;
+  return { name, status: 'failed', cause, text, next, changes };
 }
 
 export function failureIn(steps: readonly Step[]): Step | undefined {

@@ -1,9 +1,10 @@
-/** Follows the requests that pods are configured to make, to find those that a NetworkPolicy blocks. */
-import { followRequest } from '../path/follow.ts';
+/** Follows the requests that pods are configured to make, as `why --to` would. */
+import { followRequest, type RequestPath } from '../path/follow.ts';
 import type { Call } from '../why/addresses.ts';
-import { type Cause, CAUSES } from '../why/causes.ts';
-import { because, shellWords, type Subject } from '../why/facts.ts';
-import { NETWORK_POLICIES, type Read } from '../why/kinds.ts';
+import { CAUSES, type Cause } from '../why/causes.ts';
+import { advise } from '../why/changes.ts';
+import { because, type Explanation, shellWords, type Subject } from '../why/facts.ts';
+import type { Read } from '../why/kinds.ts';
 import type { Lookup } from '../why/rules.ts';
 import { keyOf, type Sighting } from './report.ts';
 
@@ -13,49 +14,89 @@ export interface PodCall extends Call {
 }
 
 /** Following one request takes time in proportion to the cluster's size. */
-const CALLS_MAX = 50;
+const CALLS_MAX = 300;
 
-/** Adds the blocked calls to `sightings`. A blocked call also explains why its client crashes or is not ready. */
-export async function withBlockedCalls(
+/** Failures that no rollout explains. The rules for Services judge the others, because they allow for pods that are starting. */
+const LASTING: readonly Cause[] = [
+  'dns-name',
+  'dns-policy',
+  'headless-port',
+  'ip-family',
+  'network-policy',
+  'protocol',
+  'service-port',
+  'source-range',
+  'traffic-policy',
+];
+
+/** SCAN-3: adds the calls that fail to `sightings`. */
+export async function withFailedCalls(
   sightings: readonly Sighting[],
   calls: readonly PodCall[],
   look: Lookup,
   { read, unread }: { read: Read; unread: Set<string> },
 ): Promise<readonly Sighting[]> {
-  const hasPolicies = async ({ namespace }: Subject) =>
-    ((await look.optional(look.in(namespace).list(NETWORK_POLICIES))) ?? []).length > 0;
+  const distinct = [...new Map(calls.map((call) => [`${keyOf(call.pod)} ${call.url}`, call])).values()];
+  if (distinct.length > CALLS_MAX) unread.add(`stopped after following ${CALLS_MAX} addresses`);
   let all = sightings;
-  let count = 0;
-  const distinct = new Map(calls.map((call) => [`${keyOf(call.workload)} ${call.url}`, call]));
-  for (const { pod, workload, service, url, source } of distinct.values()) {
-    if (!(await hasPolicies(pod)) && !(await hasPolicies(service))) continue;
-    if (++count > CALLS_MAX) {
-      unread.add(`stopped after checking ${CALLS_MAX} addresses against NetworkPolicies`);
-      break;
-    }
-    const from = { namespace: pod.namespace ?? '', name: pod.name };
-    const path = await look.optional(followRequest(read, { from, to: url }, look.nowMs));
+  for (const call of distinct.slice(0, CALLS_MAX)) {
+    const from = { namespace: call.pod.namespace ?? '', name: call.pod.name };
+    const path = await look.optional(followRequest(read, { from, to: call.url }, look.nowMs));
     for (const line of path?.unread ?? []) unread.add(line);
-    if (path?.cause !== 'network-policy') continue;
-    const command = shellWords('kubelab', 'why', '-n', from.namespace, `pod/${pod.name}`, '--to', url);
-    const answer = `Pod ${pod.name} cannot reach Service ${service.name}, whose address is in ${source}. ${path.steps.at(-1)?.text}`;
-    const own = because(path.cause, answer, [], `${path.next} \`${command}\` shows each step.`);
-    const about = (subject: Subject, is: (cause: Cause) => boolean) => (each: Sighting) =>
-      keyOf(each.subject) === keyOf(subject) && is(each.found.cause);
-    // A Service that admits no client at all is one cause for all its clients.
-    const closed = all
-      .filter(({ level }) => level === 'problems')
-      .find(about(service, (cause) => cause === path.cause));
-    const cause = {
-      level: 'problems',
-      subject: closed?.subject ?? workload,
-      found: closed?.found ?? own,
-    } as const;
-    const isSymptom = about(workload, (each) => CAUSES[each].isSymptom === true);
-    all = [
-      ...all.map((each) => (isSymptom(each) ? { ...each, ...cause } : each)),
-      { ...cause, affected: [workload], isDirect: true },
-    ];
+    if (path?.cause !== undefined && path.steps.at(-1)?.name !== 'Client')
+      all = withFailure(all, call, explainCall(call, path, path.cause));
   }
   return all;
+}
+
+function explainCall({ pod, service, url, source }: PodCall, path: RequestPath, cause: Cause): Explanation {
+  const command = shellWords('kubelab', 'why', '-n', pod.namespace ?? '', `pod/${pod.name}`, '--to', url);
+  const target =
+    service === undefined
+      ? `${url.replace(/^\w+:\/\//, '')}, which`
+      : `Service ${service.name}, whose address`;
+  const answer = `Pod ${pod.name} cannot ${path.isPartial ? 'always ' : ''}reach ${target} is in ${source}. ${path.steps.at(-1)?.text}`;
+  return because(
+    cause,
+    answer,
+    [],
+    advise`${{ next: path.next ?? '', changes: path.changes }} \`${command}\` shows each step.`,
+  );
+}
+
+function withFailure(
+  all: readonly Sighting[],
+  { service, workload, isGuess }: PodCall,
+  own: Explanation,
+): readonly Sighting[] {
+  const is = (subject: Subject | undefined) => (other: Subject) =>
+    subject !== undefined && keyOf(other) === keyOf(subject);
+  const isLasting = LASTING.includes(own.cause);
+  const ofService = all.filter(({ subject, affected }) => [subject, ...affected].some(is(service)));
+  const isAlarm = ({ level }: Sighting) => level === 'problems' || level === 'pending';
+  if (own.cause !== 'network-policy' && ofService.some(isAlarm)) return all;
+  // What the scan has seen of the Service is one cause for all its clients, and is no longer harmless.
+  const known = ofService.find(
+    ({ found }) =>
+      found.cause === own.cause ||
+      (found.cause === 'port' && ['no-listener', 'listen-address'].includes(own.cause)),
+  );
+  const sighting: Sighting = {
+    level: !isGuess && (isLasting || known !== undefined) ? 'problems' : 'warnings',
+    subject: known?.subject ?? workload,
+    found: known?.found ?? own,
+    affected: [workload, ...(known?.affected ?? [])],
+    isDirect: true,
+  };
+  if (sighting.level !== 'problems' || !isLasting) return [...all, sighting];
+  // A call that cannot work may also be why its client crashes or is not ready.
+  const isSymptom = ({ subject, found }: Sighting) =>
+    is(workload)(subject) && (CAUSES[found.cause].isSymptom ?? found.cause === 'dns');
+  const symptoms = all.filter(isSymptom);
+  const evidence = symptoms
+    .slice(0, 1)
+    .flatMap(({ found }) => [found.link?.inner.answer ?? found.answer, ...found.evidence]);
+  const found = known?.found ?? { ...own, evidence };
+  const affected = [...sighting.affected, ...symptoms.flatMap((each) => each.affected)];
+  return [...all.filter((each) => !isSymptom(each)), { ...sighting, found, affected }];
 }

@@ -1,5 +1,5 @@
 /** Chooses the objects that a scan examines. */
-import type { ClusterRoleBinding, Node, Pod } from '@kubelab/api';
+import type { ClusterRoleBinding, Event, Node, Pod } from '@kubelab/api';
 import { isNodeReady } from '@kubelab/api/conditions';
 import type { DiscoveredResource } from '@kubelab/api/discovery';
 import { controllerOf } from '@kubelab/api/owners';
@@ -7,8 +7,8 @@ import { isPodReady, isTerminating } from '@kubelab/api/pods';
 import { hasRules } from '../why/all-rules.ts';
 import { isBuiltIn } from '../why/dependents.ts';
 import { type AnyObject, nameOf, newestFirst, type Subject } from '../why/facts.ts';
-import { isKind, NODES, PODS, SERVICES } from '../why/kinds.ts';
-import { conditionsIn } from '../why/other.ts';
+import { EVENTS, isKind, NODES, PODS, SERVICES } from '../why/kinds.ts';
+import { hasBadStatus } from '../why/other.ts';
 import { claimsOf, isFlapping, statusesOf } from '../why/pods.ts';
 import { whyThrottled } from '../why/program.ts';
 import { type Lookup, subjectOf } from '../why/rules.ts';
@@ -18,28 +18,31 @@ export interface Entry {
   readonly object: AnyObject;
 }
 
-/** Whatever is wrong with these kinds is reported for the bindings that use them. */
-const REPEATING = /^(Role|ClusterRole|ServiceAccount)$/;
-
 export function isScanned(kind: DiscoveredResource, namespace: string | undefined): boolean {
-  const isInScope = kind.namespaced || namespace === undefined;
-  const isKnown = hasRules(kind)
-    ? !REPEATING.test(kind.kind)
-    : !isBuiltIn(kind) && kind.verbs.includes('watch');
-  return isInScope && isKnown && kind.verbs.includes('list');
+  const isStored = hasRules(kind) || (kind.verbs.includes('watch') && kind.kind !== EVENTS.kind);
+  return (kind.namespaced || namespace === undefined) && isStored && kind.verbs.includes('list');
 }
 
-/** Returns false for an object that is examined through its owner, and for a custom resource that reports no failure. */
-function needsExamining({ subject, object }: Entry): boolean {
-  if (isTerminating(object)) return true;
-  const owner = controllerOf(object)?.kind ?? '';
-  if (['Deployment', 'CronJob', 'Job'].includes(owner) && /^(ReplicaSet|Job|Pod)$/.test(subject.kind))
-    return false;
-  return (
-    hasRules(subject) ||
-    conditionsIn(object).some(({ type, status }) => /^(Ready|Available)$/.test(type) && status === 'False')
-  );
+/** Whatever else is wrong with a ServiceAccount is reported for its bindings. */
+function isExaminedAlways(kind: Pick<Subject, 'group' | 'kind'>): boolean {
+  return hasRules(kind) && kind.kind !== 'ServiceAccount';
 }
+
+/** False for a kind, such as Secret, whose metadata and events show all that a scan can find. */
+export function needsContent(kind: DiscoveredResource): boolean {
+  return isExaminedAlways(kind) || !isBuiltIn(kind) || kind.subresources.includes('status');
+}
+
+/** Returns false for an object that is examined through its owner, has succeeded, or has no rules and shows no sign of a failure. */
+function needsExamining({ subject, object }: Entry, isWarned: boolean): boolean {
+  if (isTerminating(object)) return true;
+  if (subject.kind === 'ReplicaSet' && controllerOf(object)?.kind === 'Deployment') return false;
+  if (isKind(subject, PODS)) return (object as Pod).status?.phase !== 'Succeeded';
+  return isExaminedAlways(subject) || (!hasRules(subject) && (isWarned || hasBadStatus(object)));
+}
+
+/** Up to this number of pods, each ready one is examined, because replicas can differ in their logs and sockets. */
+const FEW_PODS = 50;
 
 /** Groups the replicas of a workload that are in the same state. Only the first of each group is examined. */
 export async function groupsOf(
@@ -48,7 +51,16 @@ export async function groupsOf(
   look: Lookup,
 ): Promise<Subject[][]> {
   const ready = new Set(nodes.filter(isNodeReady).map(nameOf));
-  const stateOf = async (pod: Pod) => {
+  const events = (await look.optional(look.list<Event>(EVENTS))) ?? [];
+  const warned = new Set(
+    events.flatMap(({ type, involvedObject: { kind, name }, metadata }) =>
+      type === 'Warning' ? [`${metadata.namespace}/${kind}/${name}`, `undefined/${kind}/${name}`] : [],
+    ),
+  );
+  const isWarned = ({ namespace, kind, name }: Subject) => warned.has(`${namespace}/${kind}/${name}`);
+  const isSmall = entries.filter(({ subject }) => isKind(subject, PODS)).length <= FEW_PODS;
+  const stateOf = async (pod: Pod, subject: Subject) => {
+    if (isSmall && isPodReady(pod)) return pod;
     const { nodeName = '' } = pod.spec;
     const containers = statusesOf(pod).map(async (status) => [
       status.ready,
@@ -61,14 +73,15 @@ export async function groupsOf(
       (controllerOf(pod)?.kind === 'Node' ? undefined : controllerOf(pod)?.uid) ?? pod.metadata.uid,
       [pod.status?.phase, pod.status?.reason, isTerminating(pod), isPodReady(pod) || claimsOf(pod)],
       ready.has(nodeName) || nodeName,
+      isPodReady(pod) && isWarned(subject),
       await Promise.all(containers),
     ]);
   };
   const groups = new Map<unknown, Subject[]>();
   for (const { subject, object } of entries
-    .filter(needsExamining)
+    .filter((entry) => needsExamining(entry, isWarned(entry.subject)))
     .toSorted((a, b) => newestFirst(b.object, a.object))) {
-    const key = isKind(subject, PODS) ? await stateOf(object as Pod) : object;
+    const key = isKind(subject, PODS) ? await stateOf(object as Pod, subject) : object;
     if (groups.get(key)?.push(subject) === undefined) groups.set(key, [subject]);
   }
   return [...groups.values()];

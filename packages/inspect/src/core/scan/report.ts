@@ -1,5 +1,5 @@
 /** Merges what a scan has seen into one finding per cause, and formats the result. */
-import { type Diagnosis, safe, sanitized } from '../why/explain.ts';
+import { type Diagnosis, safe, sanitized, stepLines } from '../why/explain.ts';
 import { type Explanation, some, type Subject } from '../why/facts.ts';
 import { isKind, WORKLOADS } from '../why/kinds.ts';
 import type { Level } from './triage.ts';
@@ -20,6 +20,8 @@ export interface Scan extends Diagnosis {
   readonly problems: readonly ScanFinding[];
   /** Objects that are starting or terminating, and have not taken too long. */
   readonly pending: readonly ScanFinding[];
+  /** Signs of a fault that Kubernetes does not report, such as errors in the log of a ready pod. */
+  readonly warnings: readonly ScanFinding[];
   /** States that may be intended or harmless. */
   readonly notes: readonly ScanFinding[];
 }
@@ -43,7 +45,8 @@ function merge(sightings: readonly Sighting[]): ScanFinding[] {
     [keyOf(subject), subject.kind === 'Node' || subject.kind === 'Pod' ? '' : found.cause].join(),
   );
   const findings = [...causes.values()].flatMap((same) => {
-    const best = same.find(({ isDirect }) => isDirect) ?? same[0];
+    const direct = same.filter(({ isDirect }) => isDirect);
+    const best = direct[0] ?? same[0];
     if (best === undefined) return [];
     const affected = new Map(same.flatMap((each) => each.affected).map((each) => [keyOf(each), each]));
     affected.delete(keyOf(best.subject));
@@ -51,9 +54,13 @@ function merge(sightings: readonly Sighting[]): ScanFinding[] {
   });
   const isShared = ({ subject }: ScanFinding) =>
     Number(subject.kind === 'Node' || subject.namespace === 'kube-system');
+  // A server comes before its clients.
+  const suffering = new Set(findings.flatMap(({ affected }) => affected).map(keyOf));
+  const isEffect = ({ subject }: ScanFinding) => Number(suffering.has(keyOf(subject)));
   return findings.toSorted(
     (a, b) =>
       isShared(b) - isShared(a) ||
+      isEffect(a) - isEffect(b) ||
       b.affected.length - a.affected.length ||
       keyOf(a.subject).localeCompare(keyOf(b.subject)),
   );
@@ -64,22 +71,22 @@ export function report(
   {
     namespace,
     examined,
+    unchecked,
     unread,
     hasWorkloads,
-  }: Pick<Scan, 'namespace' | 'unread'> & { examined: string; hasWorkloads: boolean },
+  }: Pick<Scan, 'namespace' | 'unread'> & { examined: string; unchecked: string; hasWorkloads: boolean },
 ): Scan {
   const problems = merge(sightings.filter(({ level }) => level === 'problems'));
   const named = new Set(problems.flatMap(({ subject, affected }) => [subject, ...affected]).map(keyOf));
   const rest = (wanted: Level) =>
     merge(sightings.filter(({ level, subject }) => level === wanted && !named.has(keyOf(subject))));
-  const pending = rest('pending');
+  const [pending, warnings] = [rest('pending'), rest('warnings')];
   const place = namespace === undefined ? 'the cluster' : `namespace ${namespace}`;
-  const doubt =
-    unread.length > 0
-      ? ', but it could not be fully examined'
-      : pending.length > 0
-        ? ' so far, but some changes are in progress'
-        : '';
+  const [doubt = ''] = [
+    warnings.length > 0 ? ', but there are signs that something does not work' : [],
+    unread.length > 0 ? ', but it could not be fully examined' : [],
+    pending.length > 0 ? ' so far, but some changes are in progress' : [],
+  ].flat();
   const isEmpty = namespace !== undefined && !hasWorkloads && unread.length === 0;
   const hint = isEmpty
     ? ['note: This namespace has no pods or workloads. Yours may be in another namespace.']
@@ -90,26 +97,39 @@ export function report(
     summary: safe(
       count > 0
         ? `Found ${count} problem${count === 1 ? '' : 's'} in ${place}.`
-        : `Found no problem in ${place}${doubt}.`,
+        : `Kubernetes reports no problem in ${place}${doubt}.`,
     ),
-    details: count > 0 ? [] : [`examined: ${examined}`, ...hint],
+    details: count > 0 ? [] : [`examined: ${examined}`, `not checked: ${unchecked}`, ...hint],
     unread: unread.map(safe),
     explanation: problems[0]?.explanation,
     namespace,
     problems,
     pending,
+    warnings,
     notes: rest('notes'),
   };
 }
 
 const BRIEF_LINES_MAX = 10;
 
-export function renderScan({ summary, details, unread, namespace, problems, pending, notes }: Scan): string {
+export function renderScan({
+  summary,
+  details,
+  unread,
+  namespace,
+  problems,
+  pending,
+  warnings,
+  notes,
+}: Scan): string {
   const label = (subject: Subject, within = namespace) =>
     safe(
       `${subject.kind} ${[undefined, within].includes(subject.namespace) ? '' : `${subject.namespace}/`}${subject.name}`,
     );
-  const blocks = problems.map(({ subject, explanation: { answer, evidence, next }, affected }, index) => {
+  const block = (
+    { subject, explanation: { answer, evidence, ...steps }, affected }: ScanFinding,
+    mark: string,
+  ) => {
     // A workload stands for its pods.
     const workloads = new Set(
       [subject, ...affected]
@@ -128,10 +148,10 @@ export function renderScan({ summary, details, unread, namespace, problems, pend
       answer,
       ...evidence.map((line) => `  ${line}`),
       affects && `Affects: ${affects}`,
-      `Next: ${next}`,
+      ...stepLines(steps),
     ];
-    return [`${index + 1}. ${label(subject)}`, ...lines.filter(Boolean).map((line) => `   ${line}`)];
-  });
+    return [`${mark} ${label(subject)}`, ...lines.filter(Boolean).map((line) => `   ${line}`)];
+  };
   const brief = ({ subject, explanation: { answer, evidence } }: ScanFinding) =>
     [
       `${namespace === undefined && subject.namespace ? `${subject.namespace}: ` : ''}${answer}`,
@@ -148,7 +168,9 @@ export function renderScan({ summary, details, unread, namespace, problems, pend
   };
   return [
     [summary, ...details.map((line) => `  ${line}`)],
-    ...blocks,
+    ...problems.map((each, index) => block(each, `${index + 1}.`)),
+    ...warnings.slice(0, BRIEF_LINES_MAX).map((each) => block(each, 'Possible problem:')),
+    ...section('Further possible problems:', warnings.slice(BRIEF_LINES_MAX).map(brief)),
     ...section('In progress:', pending.map(brief)),
     ...section('Notes, which may be harmless:', notes.map(brief)),
     ...section('Not examined:', unread),

@@ -76,15 +76,23 @@ test('the full name of a Service is an address even outside of a URL', async () 
     });
   assert.match(await waiting('db.n.svc.cluster.local'), /^problem: [^]*namespace n has no Service db/);
   for (const host of ['a.n.svc', 'a-0.db.n.svc', '$NAME-db.n.svc'])
-    assert.match(await waiting(host), /^healthy/, host);
+    assert.doesNotMatch(await waiting(host), /has no Service|^problem/, host);
 });
 
-test('an earlier error is a note until the program logs something else', async () => {
+test('an error at the end of a log is a possible problem, and later a note', async () => {
   const denied = 'forbidden: User "system:serviceaccount:n:a" cannot list resource "pods" in API group ""';
   for (const lines of [["can't open /data"], [denied, denied, '}']]) {
-    const log = lines.map((line) => `${ago(200)} ${line}\n`).join('');
-    assert.match(await scanned(app('a'), { log }), /^healthy[^]*earlier error.*\n +log: (can't|forbidden)/);
-    assert.doesNotMatch(await scanned(app('a'), { log: `${log}${ago(5)} done` }), /Notes/);
+    const logAt = (seconds: number) => lines.map((line) => `${ago(seconds)} ${line}\n`).join('');
+    const old = app('a', { status: { state: { running: { startedAt: ago(900) } } } });
+    assert.match(
+      await scanned(old, { log: logAt(200) }),
+      /^unknown[^]*Possible problem.*\n.*\n +log: (can't|forbidden)/,
+    );
+    assert.match(
+      await scanned(old, { log: logAt(700) }),
+      /^healthy[^]*Notes.*\n.*\n +log: (can't|forbidden)/,
+    );
+    assert.doesNotMatch(await scanned(old, { log: logAt(200) + `${ago(5)} done\n`.repeat(3) }), /log: /);
   }
   assert.match(await scanned(app('a'), { log: `${ago(5)} ${denied}\n`.repeat(2) }), /^problem/);
 });
@@ -125,13 +133,17 @@ test('SCAN-2 the usual contents of charts raise no alarm', async () => {
       { ports: [9] },
     ],
     'a second port that is closed': [app('a', { service: { ports: [{ port: 80 }, { port: 443 }] } })],
-    'a server that is turned off': [app('a', { container: declares(80) }), { ports: [] }],
-    'an optional service': [app('a', { container: calls('http://tracing:4317') })],
+
     'a host on the internet': [app('a', { container: calls('https://example.com') })],
     'an image in a variable': [app('db', { container: calls('db:16', 'DB_IMAGE') })],
-    'errors in a log': [app('a'), { log: 'error\n'.repeat(9) }],
   };
   for (const [name, given] of Object.entries(cases)) assert.match(await scanned(...given), /^healthy/, name);
+  for (const given of [
+    [app('a', { container: declares(80) }), { ports: [] }],
+    [app('a', { container: calls('http://tracing:4317') })],
+    [app('a'), { log: 'error\n'.repeat(9) }],
+  ] satisfies Parameters<typeof cluster>[])
+    assert.match(await scanned(given[0], given[1]), /^unknown: [^]*Possible problem/);
   const young = app('a', { status: { state: { running: { startedAt: ago(40) } } } });
   assert.match(await scanned(young, { ports: [] }), /^unknown: [^]*In progress:/);
   assert.match(await scanned(app('a'), { ports: [] }), /^problem: /);
@@ -164,9 +176,9 @@ test('WHY-1 a scan says what it could not read', async () => {
   await assert.rejects(scan(cluster([]).read, 'other', NOW), /Namespace other not found/);
 });
 
-test('a further workload costs one log and one list of sockets', async () => {
+test('in a large namespace, a further workload costs one log and one list of sockets', async () => {
   const reads = async (names: string) => {
-    const { read, readText, paths } = cluster(names.split('').flatMap((name) => app(name)));
+    const { read, readText, paths } = cluster(names.split('').flatMap((name) => app(name, { replicas: 60 })));
     await scan(read, 'n', NOW, readText);
     return paths.length;
   };

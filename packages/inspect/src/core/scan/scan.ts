@@ -6,22 +6,14 @@ import { isMemberPod } from '@kubelab/api/pods';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { whyDown } from '../why/components.ts';
 import { find } from '../why/explain.ts';
-import {
-  address,
-  because,
-  type Explanation,
-  type Facts,
-  isProblem,
-  kubectl,
-  type Subject,
-  title,
-} from '../why/facts.ts';
+import { type Explanation, type Facts, isProblem, isWarning, type Subject } from '../why/facts.ts';
 import { Question, READY_LOGS_MAX, remembering } from '../why/gather.ts';
 import * as kinds from '../why/kinds.ts';
 import type { Programs } from '../why/program.ts';
 import { type Lookup, subjectOf } from '../why/rules.ts';
-import { type PodCall, withBlockedCalls } from './calls.ts';
-import { bindingsFor, type Entry, foundationOf, groupsOf, isScanned } from './inventory.ts';
+import { whyScaledToZero } from '../why/workloads.ts';
+import { type PodCall, withFailedCalls } from './calls.ts';
+import { bindingsFor, type Entry, foundationOf, groupsOf, isScanned, needsContent } from './inventory.ts';
 import { keyOf, report, type Scan, type Sighting } from './report.ts';
 import { type Collection, snapshot } from './snapshot.ts';
 import { levelOf, rootOf } from './triage.ts';
@@ -46,7 +38,7 @@ export async function scan(
   const related = [kinds.EVENTS, kinds.SLICES, kinds.NETWORK_POLICIES, kinds.POD_METRICS];
   const read = remembering(
     snapshot(remembered, [
-      ...[...scanned, ...related].map((kind): Collection => [kind, namespace]),
+      ...[...scanned.filter(needsContent), ...related].map((kind): Collection => [kind, namespace]),
       [NODES, undefined],
       [kinds.LEASES, 'kube-node-lease'],
     ]),
@@ -59,10 +51,12 @@ export async function scan(
     throw new Error(`Namespace ${namespace} not found`);
 
   const lists = scanned.map(async (kind) =>
-    ((await look.optional(look.list(kind))) ?? []).map((object) => ({
-      subject: subjectOf(kind, object),
-      object,
-    })),
+    ((await look.optional(needsContent(kind) ? look.list(kind) : look.metadata(kind))) ?? []).map(
+      (object) => ({
+        subject: subjectOf(kind, object),
+        object,
+      }),
+    ),
   );
   const entries = (await Promise.all(lists)).flat();
   const nodes = (await look.optional(look.cluster.list<Node>(NODES))) ?? [];
@@ -87,10 +81,15 @@ export async function scan(
     components(look),
     ...groups.map((group) => turns.run(() => examine(group))),
   ]);
+  const isOutside = (service: Subject) => namespace !== undefined && service.namespace !== namespace;
+  const outside = new Map(
+    calls.flatMap(({ service }) => (service && isOutside(service) ? [[keyOf(service), service]] : [])),
+  );
+  for (const service of outside.values()) sightings.push(await examine([service]));
   const readyLogs = question.readyLogs.size;
   const logs =
     readyLogs > READY_LOGS_MAX ? `logs (of ${READY_LOGS_MAX} of ${readyLogs} ready containers)` : 'logs';
-  const all = await withBlockedCalls(sightings.flat(), readText ? calls : [], look, {
+  const all = await withFailedCalls(sightings.flat(), readText ? calls : [], look, {
     read: remembered,
     unread: question.unread,
   });
@@ -101,8 +100,12 @@ export async function scan(
     ),
     examined:
       `${entries.length} object${entries.length === 1 ? ' with its' : 's with their'} ` +
-      `${readText ? `events, ${logs} and listening ports` : 'events'}, ` +
-      `the nodes and the control plane; no request was sent to an application`,
+      `${readText ? `events, ${logs}, listening ports and configured addresses` : 'events'}, ` +
+      'the nodes and the control plane',
+    unchecked:
+      `whether the applications answer correctly, because no request was sent; ` +
+      (readText ? 'addresses in Secrets, files and code' : 'logs, listening ports and addresses') +
+      (groups.some((group) => group.length > 1) ? '; further replicas in the same state' : ''),
     unread: [
       ...failures.map((each) => `cannot discover ${each.groupVersion}: ${each.message}`),
       ...question.unread,
@@ -144,8 +147,7 @@ function workloadFinder(entries: readonly Entry[]): (subject: Subject) => Subjec
 function scaledToZero(facts: Facts): Explanation[] {
   const isScalable = [kinds.DEPLOYMENTS, kinds.STATEFUL_SETS].some((kind) => isKind(facts.subject, kind));
   if (!isScalable || (facts.object as Deployment | undefined)?.spec.replicas !== 0) return [];
-  const next = `Scale it up with ${kubectl(facts, 'scale', address(facts), '--replicas=1')}.`;
-  return [because('workload', `${title(facts)} is scaled to 0 replicas.`, [], next)];
+  return [whyScaledToZero(facts)];
 }
 
 function sightingsOf(
@@ -157,15 +159,16 @@ function sightingsOf(
   const workload = workloadOf(facts.subject);
   if (!isProblem(own))
     return [...(('notes' in own && own.notes) || []), ...scaledToZero(facts)].map((found) => ({
-      level: 'notes',
-      subject: workload,
+      level: isWarning(found) ? 'warnings' : 'notes',
+      subject: found.culprit === undefined ? workload : workloadOf(found.culprit),
       found,
-      affected: [],
+      affected: found.culprit === undefined ? [] : [workload],
       isDirect: true,
     }));
   const root = rootOf({ facts, found: own });
   // The advice for a failed Job adds how to run it again.
-  const found = facts.subject.kind === 'Job' ? { ...root.found, next: own.next } : root.found;
+  const found =
+    facts.subject.kind === 'Job' ? { ...root.found, next: own.next, changes: own.changes } : root.found;
   const subject = found.culprit ?? workloadOf(root.facts.subject);
   const isDirect = root.facts === facts && found.culprit === undefined;
   const isStandIn = isKind(facts.subject, PODS) && isMemberPod(facts.object as Pod);

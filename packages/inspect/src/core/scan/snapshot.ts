@@ -33,7 +33,7 @@ export function snapshot(read: Read, collections: readonly Collection[]): Read {
     const list = await read<{ items: Item[] | null }>(pathOf(...collection));
     return list && indexOf(list.items ?? []);
   };
-  return async <T>(path: string) => {
+  return async <T>(path: string, accept?: string) => {
     const [pathname = '', search] = path.split('?');
     const { group, resource, namespace, name, subresource } = parseApiPath(pathname) ?? {};
     const query = new URLSearchParams(search);
@@ -45,7 +45,7 @@ export function snapshot(read: Read, collections: readonly Collection[]): Read {
         kind.resource === resource && kind.group === group && (within ?? namespace) === namespace,
     );
     if (collection === undefined || subresource !== undefined || query.has('resourceVersion'))
-      return read<T>(path);
+      return read<T>(path, accept);
     if (!indexes.has(collection)) indexes.set(collection, load(collection));
     const index = await indexes.get(collection);
     if (index === undefined) return undefined;

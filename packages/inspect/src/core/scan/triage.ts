@@ -1,12 +1,14 @@
 /** Follows an explanation to its cause, and decides whether that cause is a reason for alarm. */
-import type { DaemonSet, Pod, Service } from '@kubelab/api';
+import type { DaemonSet, Pod } from '@kubelab/api';
 import { controllerOf } from '@kubelab/api/owners';
+import { isTerminating } from '@kubelab/api/pods';
+import { hasRules } from '../why/all-rules.ts';
 import { CAUSES } from '../why/causes.ts';
-import { chainOf, type Explanation, type Facts } from '../why/facts.ts';
+import { chainOf, type Explanation, type Facts, isWarning } from '../why/facts.ts';
 import { conditionsIn } from '../why/other.ts';
 import { RECENT_MS, START_MS } from '../why/pods.ts';
 
-export type Level = 'problems' | 'pending' | 'notes';
+export type Level = 'problems' | 'pending' | 'warnings' | 'notes';
 
 export interface Link {
   readonly facts: Facts;
@@ -28,17 +30,16 @@ export function levelOf({ facts, found }: Link, asked: Facts): Level {
   const { cause, weight, whenOverdue } = found;
   const { severity, noteFor } = CAUSES[cause];
   if (found.culprit?.namespace === 'kube-system' && cause === 'controller') return 'problems';
-  if (severity === 'note' || noteFor?.includes(subject.kind)) return 'notes';
+  if (severity === 'note' || noteFor?.includes(asked.subject.kind) || isHistory(asked)) return 'notes';
   if (weight === 'pending' || whenOverdue !== undefined) return 'pending';
-  if (subject.kind === 'Service') {
-    // Endpoints follow their pods with a delay, however old the Service is.
-    if (cause === 'controller') return 'pending';
+  if (subject.kind === 'Service' || cause === 'workload') {
     if (CLIENTS.test(asked.subject.kind) && found.isPartial !== true) return 'problems';
     // An operator creates Services for roles that no pod may have, and scales workloads to zero.
-    if (['selector', 'workload'].includes(cause) && controllerOf(object as Service) !== undefined)
+    if (['selector', 'workload'].includes(cause) && object && controllerOf(object) !== undefined)
       return 'notes';
   }
-  if (weight === 'minor') return 'notes';
+  if (weight === 'note') return 'notes';
+  if (isWarning(found) || isUncertain(asked)) return 'warnings';
   const { creationTimestamp, deletionTimestamp } = object?.metadata ?? {};
   const times = [
     creationTimestamp,
@@ -58,4 +59,23 @@ export function levelOf({ facts, found }: Link, asked: Facts): Level {
   return severity === 'brief' && hasChangedIn(cause === 'finalizer' ? START_MS / 4 : START_MS)
     ? 'pending'
     : 'problems';
+}
+
+/** A Job reports its failed pods, and a CronJob its failed Jobs, for as long as they matter. */
+function isHistory({ subject, object }: Facts): boolean {
+  const owner = object && !isTerminating(object) ? controllerOf(object)?.kind : undefined;
+  if (subject.kind === 'Pod') return owner === 'Job' && (object as Pod).status?.phase === 'Failed';
+  return (
+    owner === 'CronJob' &&
+    conditionsIn(object).some(({ type, status }) => type === 'Failed' && status === 'True')
+  );
+}
+
+/** A role's mistake only matters if it is bound. For a kind without rules, only a deletion and readiness have a known meaning. */
+function isUncertain({ subject, object }: Facts): boolean {
+  if (object === undefined || isTerminating(object)) return false;
+  if (hasRules(subject)) return subject.kind.endsWith('Role');
+  return !conditionsIn(object).some(
+    ({ type, status }) => /^(Ready|Available)$/.test(type) && status === 'False',
+  );
 }

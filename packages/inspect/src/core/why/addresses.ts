@@ -15,6 +15,8 @@ interface Address {
   readonly source: string;
   readonly host: string;
   readonly port: number | undefined;
+  /** Set if the scheme says so. Other addresses may be for TCP or UDP. */
+  readonly protocol?: 'TCP' | 'UDP';
 }
 
 const URLS =
@@ -38,6 +40,7 @@ async function addressesOf({ env = [], envFrom = [], command = [], args = [] }: 
       source,
       host,
       port: Number(port ?? separate) || DEFAULT_PORTS[scheme],
+      ...(/^(https?|wss?|grpc|tcp|udp)$/.test(scheme) && { protocol: scheme === 'udp' ? 'UDP' : 'TCP' }),
     }));
   const named = [...variables].flatMap(([name, value = '']) => {
     const [, host, port] = /^([a-z][a-z\d.-]*)(?::(\d{2,5}))?$/.exec(value) ?? [];
@@ -55,11 +58,14 @@ async function addressesOf({ env = [], envFrom = [], command = [], args = [] }: 
   return [...named, ...urlsIn(source, line), ...bare];
 }
 
-/** A configured connection to an existing Service. */
+/** A configured connection. */
 export interface Call {
-  readonly service: Subject;
+  /** Undefined if the address is not that of a Service or of one of its pods. */
+  readonly service: Subject | undefined;
   readonly url: string;
   readonly source: string;
+  /** True if the program may never connect there, as with its own public address, or if the port is not known. */
+  readonly isGuess: boolean;
 }
 
 export interface Addresses {
@@ -77,53 +83,90 @@ export async function checkAddresses(
   look: Lookup,
 ): Promise<Addresses> {
   const { hostname, hostAliases = [] } = pod.spec;
-  const local = [
-    'localhost',
-    'true',
-    'false',
-    nameOf(pod),
-    hostname,
-    ...hostAliases.flatMap(({ hostnames }) => hostnames),
-  ];
+  const local = ['localhost', nameOf(pod), hostname, ...hostAliases.flatMap(({ hostnames }) => hostnames)];
   const errors = errorsIn(log);
   const mention = (word = '') => errors.findLast((line) => line.match(/\w[\w.-]*\w/g)?.includes(word));
   const found: Addresses = { calls: [], wrong: [], failing: [] };
-  for (const { source, host, port } of await addressesOf(container, look)) {
+  const neighbours = await look.list<Service>(SERVICES);
+  const isOwn = ({ metadata, spec }: Service) =>
+    metadata.namespace === pod.metadata.namespace &&
+    spec.selector !== undefined &&
+    labelSetMatcher(spec.selector).matches(pod.metadata.labels);
+  const call = ({ source, host, port, protocol }: Address, service?: Service) => {
+    const { ports = [] } = service?.spec ?? {};
+    const fitting = ports.filter((each) => port === undefined || each.port === port);
+    const called = fitting.find((each) => each.protocol === 'TCP') ?? fitting[0];
+    const [scheme, number] = [protocol ?? called?.protocol ?? 'TCP', port ?? called?.port];
+    if (number === undefined || number > 65_535 || scheme === 'SCTP') return;
+    found.calls.push({
+      service: service && subjectOf(SERVICES, service),
+      url: `${scheme.toLowerCase()}://${host}:${number}`,
+      source,
+      isGuess: service === undefined || isOwn(service) || (port === undefined && ports.length > 1),
+    });
+  };
+  for (const address of await addressesOf(container, look)) {
+    const { source, host, port } = address;
+    if (host === 'true' || host === 'false') continue;
     const [, name, namespace = pod.metadata.namespace, suffix] =
       /^([^.]+)(?:\.([^.]+)(\.svc(?:\..+)?)?)?$/.exec(host) ?? [];
-    if (name === undefined || local.includes(host)) continue;
-    const services = await look.in(namespace).list<Service>(SERVICES);
-    // `a.b` is a name on the internet, unless `b` is a namespace with Services.
-    if (name !== host && suffix === undefined && services.length === 0) continue;
+    const services = name === undefined ? [] : await look.in(namespace).list<Service>(SERVICES);
+    // `a.b` is a name on the internet, or that of pod `a` of Service `b`, unless `b` is a namespace with Services.
+    if (
+      name === undefined ||
+      local.includes(host) ||
+      (name !== host && suffix === undefined && services.length === 0)
+    ) {
+      const [, parent, within = pod.metadata.namespace] =
+        /^[^.]+\.([^.]+)(?:\.([^.]+)(?:\.svc\b.*)?)?$/.exec(host) ?? [];
+      call(
+        address,
+        within === pod.metadata.namespace ? neighbours.find((each) => nameOf(each) === parent) : undefined,
+      );
+      continue;
+    }
     const service = services.find((each) => nameOf(each) === name);
     const line = mention(host) ?? mention(service?.spec?.clusterIP);
     const uses = `has the address ${host}${port === undefined ? '' : `:${port}`} in ${source}`;
     const evidence = quote(line === undefined ? [] : [line]);
-    const { clusterIP = 'None', ports = [], selector } = service?.spec ?? {};
-    const called = ports.find((each) => (port === undefined ? ports.length === 1 : each.port === port));
-    const isOwn =
-      namespace === pod.metadata.namespace &&
-      selector !== undefined &&
-      labelSetMatcher(selector).matches(pod.metadata.labels);
-    if (service !== undefined && called?.protocol === 'TCP' && !isOwn)
-      found.calls.push({
-        service: subjectOf(SERVICES, service),
-        url: `tcp://${host}:${called.port}`,
-        source,
-      });
+    const { clusterIP = 'None', ports = [] } = service?.spec ?? {};
     if (service === undefined) {
       const missing = await whyMissing(namespace, name, services, look.in(namespace));
       const answer = `${uses}, but namespace ${namespace} has no Service ${name}`;
       // Charts often set the addresses of optional services that the program never uses.
       const weight = line === undefined ? missing.weight : undefined;
       found.wrong.push({ ...missing, answer, evidence: [...evidence, ...missing.evidence], weight });
-    } else if (clusterIP !== 'None' && port !== undefined && !ports.some((each) => each.port === port)) {
+    } else if (
+      clusterIP !== 'None' &&
+      clusterIP !== '' &&
+      port !== undefined &&
+      !ports.some((each) => each.port === port)
+    ) {
       const answer = `${uses}, but Service ${name} only has port ${some(ports.map((each) => `${each.port}`))}`;
       const next = "Use the Service's `port` in the address, or add that port to the Service.";
       found.wrong.push(because('address', answer, evidence, next));
-    } else if (line !== undefined && !isOwn) found.failing.push(subjectOf(SERVICES, service));
+    } else if (!isOwn(service)) {
+      call(address, service);
+      if (line !== undefined) found.failing.push(subjectOf(SERVICES, service));
+    }
   }
+  // The address may also be in a Secret, a file or the program itself.
+  for (const service of neighbours.filter(
+    (each) => !isOwn(each) && errors.some((line) => namesAddress(line, each)),
+  ))
+    found.failing.push(subjectOf(SERVICES, service));
   return found;
+}
+
+/** A Service's name alone may be an ordinary word, so it only counts as a part of an address. */
+function namesAddress(line: string, { metadata: { name, namespace }, spec }: Service): boolean {
+  const address = new RegExp(
+    `(//${name}(?![\\w.-])|(?<![\\w./-])${name}(:\\d{2,5}\\b|\\.${namespace}(?![\\w-])))`,
+  );
+  return (
+    address.test(line) ||
+    (spec.clusterIP !== 'None' && line.match(/\w[\w.-]*\w/g)?.includes(spec.clusterIP ?? '') === true)
+  );
 }
 
 async function whyMissing(
@@ -140,5 +183,5 @@ async function whyMissing(
   const missing = because('address', '', [`Services: ${some(names) || 'none'}`], next);
   const quota = await quotaFor(SERVICES, look);
   const culprit = quota && { ...SERVICES, namespace, name };
-  return { ...withQuota(missing, quota), culprit, weight: similar === undefined ? 'minor' : undefined };
+  return { ...withQuota(missing, quota), culprit, weight: similar === undefined ? 'warning' : undefined };
 }

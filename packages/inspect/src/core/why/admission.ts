@@ -1,43 +1,69 @@
 /** Explains why the API server rejects a controller's requests, based on its error message. */
 import type { ValidatingWebhookConfiguration } from '@kubelab/api';
+import { advise, change, type Steps } from './changes.ts';
 import { because, type Explanation, type Facts, kubectl, kubectlIn } from './facts.ts';
-import { QUOTAS, WEBHOOK_CONFIGURATIONS } from './kinds.ts';
-import type { Lookup } from './rules.ts';
+import { ACCOUNTS, PRIORITY_CLASSES, QUOTAS, SERVICES, WEBHOOK_CONFIGURATIONS } from './kinds.ts';
+import type { Backend, Lookup } from './rules.ts';
 
 export interface Rejected {
   /** The configuration of the webhook mentioned in the error message, as `resource/name`. */
   webhookConfiguration: string | undefined;
+  /** True if that webhook's Service does not exist, as after an incomplete uninstallation. */
+  isLeftOver: boolean;
+  /** An existing object whose name resembles that of the missing ServiceAccount or PriorityClass. */
+  similar: string | undefined;
 }
 
 const WEBHOOK = /(failed calling|admission) webhook "([^"]+)"/;
+const NO_ACCOUNT = /serviceaccount "([^"]+)" not found/;
+const NO_PRIORITY = /no PriorityClass with name (\S+) was found/;
 
-export async function gatherRejected(message: string | undefined, look: Lookup): Promise<Rejected> {
+export async function gatherRejected(message: string | undefined, look: Lookup): Promise<Partial<Rejected>> {
   const name = WEBHOOK.exec(message ?? '')?.[2];
   for (const kind of name === undefined ? [] : WEBHOOK_CONFIGURATIONS) {
-    const all = await look.optional(look.cluster.list<ValidatingWebhookConfiguration>(kind));
-    const found = all?.find(({ webhooks }) => webhooks?.some((webhook) => webhook.name === name));
-    if (found !== undefined) return { webhookConfiguration: `${kind.resource}/${found.metadata.name}` };
+    for (const each of (await look.optional(look.cluster.list<ValidatingWebhookConfiguration>(kind))) ?? []) {
+      const webhook = each.webhooks?.find((one) => one.name === name);
+      if (webhook === undefined) continue;
+      const isLeftOver = await look.optional(isMissing(webhook.clientConfig.service, look));
+      return {
+        webhookConfiguration: `${kind.resource}/${each.metadata.name}`,
+        isLeftOver: isLeftOver === true,
+      };
+    }
   }
-  return { webhookConfiguration: undefined };
+  return {
+    similar:
+      (await look.similar(ACCOUNTS, NO_ACCOUNT.exec(message ?? '')?.[1])) ??
+      (await look.cluster.similar(PRIORITY_CLASSES, NO_PRIORITY.exec(message ?? '')?.[1])),
+  };
+}
+
+/** Whether a webhook names a Service that does not exist. */
+export async function isMissing(service: Backend | undefined, look: Lookup): Promise<boolean> {
+  return (
+    service !== undefined &&
+    (await look.in(service.namespace).get(SERVICES, service.name ?? '')) === undefined
+  );
 }
 
 /** Returns advice about the webhook or policy that the error message mentions, if any. */
 export function admissionStep(
-  { webhookConfiguration }: Partial<Rejected>,
+  { webhookConfiguration, isLeftOver }: Partial<Rejected>,
   message: string,
-): string | undefined {
+): Steps | undefined {
   const [, how, webhook] = WEBHOOK.exec(message) ?? [];
-  const remove =
-    webhookConfiguration === undefined ? '' : ` with ${kubectlIn(undefined, 'delete', webhookConfiguration)}`;
-  if (how === 'admission')
-    return `Meet the requirement of webhook ${webhook}, or delete its configuration${remove}.`;
+  if (how === 'admission') return advise`Meet the requirement of webhook ${webhook}.`;
+  const restore = `Restore the server behind webhook ${webhook}.`;
+  if (webhookConfiguration !== undefined && isLeftOver === true) {
+    const remove = change('delete-extension', kubectlIn(undefined, 'delete', webhookConfiguration));
+    return advise`${restore} Its Service does not exist. If it was uninstalled, delete its configuration with ${remove}.`;
+  }
   if (webhook !== undefined)
-    return `Restore the server behind webhook ${webhook}, or delete its configuration${remove}.`;
-  const [, policy, binding] =
-    /ValidatingAdmissionPolicy '([^']+)' with binding '([^']+)'/.exec(message) ?? [];
-  if (binding === undefined) return undefined;
-  const unbind = kubectlIn(undefined, 'delete', 'validatingadmissionpolicybinding', binding);
-  return `Meet the requirement of policy ${policy}, or delete its binding with ${unbind}.`;
+    return advise`${restore} ${webhookConfiguration && `\`kubelab why ${webhookConfiguration}\` examines it.`}`;
+  const policy = /ValidatingAdmissionPolicy '([^']+)' with binding/.exec(message)?.[1];
+  if (policy === undefined) return undefined;
+  const show = kubectlIn(undefined, 'describe', 'validatingadmissionpolicy', policy);
+  return advise`Meet the requirement of policy ${policy}, which ${show} shows.`;
 }
 
 /** Explains why the API server rejects a controller's requests. `what` names the objects that cannot be created, such as `pods`. */
@@ -48,7 +74,7 @@ export function whyRejected(
   ...evidence: (string | undefined)[]
 ): Explanation {
   const { kind, name } = facts.subject;
-  const next = `${admissionStep(facts, message) ?? creationStep(facts, message)} The controller retries after a delay.`;
+  const next = advise`${admissionStep(facts, message) ?? creationStep(facts, message)} The controller retries after a delay.`;
   const found = because('refused', `The API server rejects the ${what} of ${kind} ${name}.`, evidence, next);
   const quota = /exceeded quota: ([^,\s]+)/.exec(message)?.[1];
   if (quota !== undefined)
@@ -60,31 +86,32 @@ export function whyRejected(
   return { ...found, culprit: broken && { ...broken, namespace: undefined, name: configuration } };
 }
 
-function creationStep(facts: Facts, message: string): string {
+function creationStep(facts: Facts & Partial<Rejected>, message: string): Steps | string {
   const named = (pattern: RegExp) => pattern.exec(message)?.[1];
-  const account = named(/serviceaccount "([^"]+)" not found/);
-  if (account !== undefined)
-    return `Create the service account with ${kubectl(facts, 'create', 'serviceaccount', account)}, or correct \`serviceAccountName\`.`;
+  const [account, priority] = [named(NO_ACCOUNT), named(NO_PRIORITY)];
+  if (facts.similar !== undefined)
+    return (
+      `Correct \`${account ? 'serviceAccountName' : 'priorityClassName'}\` if you meant ${facts.similar}. ` +
+      `Otherwise, create ${account ?? priority}.`
+    );
+  if (account !== undefined) {
+    const create = change('create-account', kubectl(facts, 'create', 'serviceaccount', account));
+    return advise`Create the service account with ${create}, or correct \`serviceAccountName\`.`;
+  }
   const quota = named(/exceeded quota: ([^,\s]+)/);
   if (quota !== undefined)
     return `Raise the quota with ${kubectl(facts, 'edit', 'resourcequota', quota)}, or use less of it.`;
   if (message.includes('failed quota'))
     return 'Add the `resources` that the message lists to the pod template.';
-  const priority = named(/no PriorityClass with name (\S+) was found/);
   if (priority !== undefined) {
-    const create = kubectlIn(undefined, 'create', 'priorityclass', priority, '--value=1000');
-    return `Create the class, for example with ${create}, or correct \`priorityClassName\`.`;
-  }
-  if (message.includes('violates PodSecurity')) {
-    const relax = kubectlIn(
-      undefined,
-      'label',
-      'namespace',
-      facts.subject.namespace ?? '',
-      'pod-security.kubernetes.io/enforce-',
+    const create = change(
+      'create-priority-class',
+      kubectlIn(undefined, 'create', 'priorityclass', priority, '--value=1000'),
     );
-    return `Change the pod template as the message says, or stop enforcing the standard with ${relax}.`;
+    return advise`Create the class, for example with ${create}, or correct \`priorityClassName\`.`;
   }
+  if (message.includes('violates PodSecurity'))
+    return 'Change the pod template as the message says. A pod that needs these privileges belongs in a namespace that allows them.';
   if (/(maximum|minimum) \S+ usage per|limit to request ratio/.test(message))
     return `Keep the template's \`resources\` within the limits that ${kubectl(facts, 'describe', 'limitrange')} shows.`;
   return 'Fix the error in the message, in the template or in the object that it names.';

@@ -2,6 +2,7 @@
 import type { APIService, CustomResourceDefinition, ValidatingWebhookConfiguration } from '@kubelab/api';
 import { getCondition, isConditionTrue } from '@kubelab/api/conditions';
 import { isTerminating } from '@kubelab/api/pods';
+import { advise, change, type Steps } from './changes.ts';
 import { deletionRules, whyAwaited } from './deletion.ts';
 import {
   address,
@@ -11,7 +12,7 @@ import {
   type Facts,
   healthy,
   kubectl,
-  patch,
+  patchIn,
   through,
   title,
   unknown,
@@ -22,14 +23,13 @@ import { type Backends, gatherBackends } from './service.ts';
 
 const HTTPS = 443;
 
-/**
- * Appends a second option to the advice: delete the object. This helps if the server behind the object was uninstalled and the object was
- * left over.
- */
-function orDelete(facts: Facts, { next, ...rest }: Explanation): Explanation {
+/** Offers to delete the object if its Service is missing, because it may be left over from an uninstalled server. */
+function orDelete(facts: Facts, found: Explanation): Explanation {
+  if (found.cause !== 'service') return found;
+  const remove = change('delete-extension', kubectl(facts, 'delete', address(facts)));
   return {
-    ...rest,
-    next: `${next} If its server was uninstalled, delete the ${facts.subject.kind} with ${kubectl(facts, 'delete', address(facts))}.`,
+    ...found,
+    ...advise`${found} If its server was uninstalled, delete the ${facts.subject.kind} with ${remove}.`,
   };
 }
 
@@ -71,14 +71,14 @@ export const webhookRules: Rules<ValidatingWebhookConfiguration, Backends> = {
   },
 };
 
-/** The suggested next step for a CRD whose conversion webhook fails. */
-export function conversionStep(command: string): string {
-  const loss =
-    'Without it, objects only get a new `apiVersion`, and can lose the fields that differ between versions.';
-  return `Restore the conversion webhook, or turn conversion off with ${command}. ${loss}`;
+/** The suggested next step for a CRD whose conversion webhook fails. A webhook that has a Service should be repaired. */
+export function conversionStep(name: string, hasService: boolean): Steps {
+  if (hasService)
+    return advise`Repair the server behind the webhook's Service. Check its pods, its log, and that \`caBundle\` matches its certificate.`;
+  const none = { spec: { conversion: { strategy: 'None', webhook: null } } };
+  const stop = change('stop-conversion', patchIn(undefined, `crd/${name}`, none));
+  return advise`Restore the conversion webhook. If it is gone for good, turn conversion off with ${stop}.`;
 }
-
-export const NO_CONVERSION = { spec: { conversion: { strategy: 'None', webhook: null } } };
 
 interface Related extends Backends {
   /** True if `awaited` is a custom resource of this CRD. False if it is the conversion webhook's Service. */
@@ -109,13 +109,16 @@ export const definitionRules: Rules<CustomResourceDefinition, Related> = {
     const failure = terminating?.reason === 'InstanceDeletionFailed' ? (terminating.message ?? '') : '';
     const backend = facts.brokenBackend ?? (facts.awaitsObject === true ? undefined : awaited);
     if (backend !== undefined || failure.includes('conversion webhook')) {
+      const hasService =
+        definition.spec.conversion?.webhook?.clientConfig?.service !== undefined &&
+        backend?.cause !== 'service';
       const state = isTerminating(definition) ? 'is stuck in Terminating' : 'cannot convert objects';
       const answer = `${title(facts)} ${state} because its conversion webhook is failing.`;
       return because(
         'conversion',
         answer,
         [backend?.answer, conditionText(terminating)],
-        conversionStep(patch(facts, NO_CONVERSION)),
+        conversionStep(facts.subject.name, hasService),
       );
     }
     if (isTerminating(definition))

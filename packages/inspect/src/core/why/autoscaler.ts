@@ -1,6 +1,7 @@
 /** Explains why a HorizontalPodAutoscaler does not scale. */
-import type { HorizontalPodAutoscaler } from '@kubelab/api';
+import type { Deployment, HorizontalPodAutoscaler } from '@kubelab/api';
 import { getCondition } from '@kubelab/api/conditions';
+import { advise, change } from './changes.ts';
 import {
   because,
   CHECK_CONTROLLER,
@@ -13,6 +14,7 @@ import {
   title,
 } from './facts.ts';
 import type { Known, Rules } from './rules.ts';
+import { whyScaledToZero } from './workloads.ts';
 
 export const autoscalerRules: Rules<HorizontalPodAutoscaler, { isTargetMissing: boolean }> = {
   needsController: true,
@@ -55,7 +57,8 @@ export const autoscalerRules: Rules<HorizontalPodAutoscaler, { isTargetMissing: 
         CHECK_CONTROLLER,
       );
     if (limited?.status === 'True' && limited.reason === 'TooManyReplicas') {
-      const next = `Raise the maximum, for example with ${patch(facts, { spec: { maxReplicas: spec.maxReplicas * 2 } })}.`;
+      const raise = change('raise-maximum', patch(facts, { spec: { maxReplicas: spec.maxReplicas * 2 } }));
+      const next = advise`If the load is expected, raise the maximum, for example with ${raise}.`;
       return because(
         'limit',
         `${title(facts)} wants more than its maximum of ${spec.maxReplicas} replicas.`,
@@ -76,13 +79,10 @@ function whyInactive(facts: Known<HorizontalPodAutoscaler>, target?: Explanation
   const { reason = '', message = '' } = active ?? {};
   const evidence = [conditionText(active)];
   const address = `${kind.toLowerCase()}/${name}`;
-  if (reason === 'ScalingDisabled')
-    return because(
-      'target',
-      `${title(facts)} is disabled while its target has 0 replicas.`,
-      evidence,
-      `Scale it up with ${kubectl(facts, 'scale', address, '--replicas=1')}.`,
-    );
+  if (reason === 'ScalingDisabled' && facts.awaited !== undefined) {
+    const disabled = `${title(facts)} is disabled while its target has 0 replicas.`;
+    return { ...through(disabled, whyScaledToZero(facts.awaited), ...evidence), cause: 'target' };
+  }
   if (reason === 'AmbiguousSelector')
     return because(
       'selector',
@@ -90,10 +90,19 @@ function whyInactive(facts: Known<HorizontalPodAutoscaler>, target?: Explanation
       evidence,
       'Delete one of the autoscalers, or give their targets different labels.',
     );
-  const resource = /missing request for (\w+)/.exec(message)?.[1];
+  const [, resource, container] = /missing request for (\w+)(?: in container (\S+))?/.exec(message) ?? [];
   if (resource !== undefined) {
     const request = `--requests=${resource}=${resource === 'cpu' ? '100m' : '100Mi'}`;
-    const next = `Give every container a request, for example with ${kubectl(facts, 'set', 'resources', address, request)}.`;
+    const { containers = [] } = (facts.awaited?.object as Deployment | undefined)?.spec.template?.spec ?? {};
+    // Without a container's name, the command would also overwrite the requests that are set.
+    const lacking = containers.find(
+      (each) => each.name === container && !each.resources?.requests?.[resource],
+    );
+    const next =
+      lacking === undefined
+        ? 'Give every container a request, including those that a webhook adds, and replace the pods that lack one.'
+        : advise`Give every container a request, for example with
+          ${change('set-requests', kubectl(facts, 'set', 'resources', address, '-c', lacking.name, request))}.`;
     return because(
       'requests',
       `${title(facts)} cannot compute utilization because the pods do not request ${resource}.`,

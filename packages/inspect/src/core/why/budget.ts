@@ -3,6 +3,7 @@ import type { Pod, PodDisruptionBudget } from '@kubelab/api';
 import { getCondition } from '@kubelab/api/conditions';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { isPodTerminal } from '@kubelab/api/pods';
+import { advise, change } from './changes.ts';
 import {
   because,
   CHECK_CONTROLLER,
@@ -22,7 +23,10 @@ import { inTrouble, noPodsStep, selecting } from './pods.ts';
 import type { Rules } from './rules.ts';
 import { whyWorkloadLacksPods, workloadWith } from './workloads.ts';
 
-export const budgetRules: Rules<PodDisruptionBudget, { pods: readonly Pod[]; rival: string | undefined }> = {
+export const budgetRules: Rules<
+  PodDisruptionBudget,
+  { pods: readonly Pod[]; rival: PodDisruptionBudget | undefined }
+> = {
   needsController: true,
   async gather({ metadata, spec, status }, look) {
     const pods =
@@ -38,7 +42,7 @@ export const budgetRules: Rules<PodDisruptionBudget, { pods: readonly Pod[]; riv
       pods.length < Math.max(1, status?.expectedPods ?? 0) && inTrouble(pods) === undefined
         ? await workloadWith((template) => own.matches(template.metadata?.labels), look)
         : await look.about(PODS, inTrouble(pods));
-    return { pods, rival: rival && nameOf(rival), awaited };
+    return { pods, rival, awaited };
   },
   explain(facts, pod) {
     const { object: budget, pods = [], rival } = facts;
@@ -64,8 +68,12 @@ export const budgetRules: Rules<PodDisruptionBudget, { pods: readonly Pod[]; riv
       );
     }
     if (rival !== undefined) {
-      const next = `Change one of the selectors, or delete a budget, for example with ${kubectl(facts, 'delete', 'pdb', rival)}.`;
-      return because('overlap', `${blocks} budget ${rival} selects the same pods.`, [], next);
+      const remove = change('delete-budget', kubectl(facts, 'delete', 'pdb', nameOf(rival)));
+      const next =
+        JSON.stringify(rival.spec) === JSON.stringify(budget.spec)
+          ? advise`Both budgets are the same, so delete one, for example with ${remove}.`
+          : 'Change one of the selectors, or delete the budget whose limit you do not need.';
+      return because('overlap', `${blocks} budget ${nameOf(rival)} selects the same pods.`, [], next);
     }
     const allowed = getCondition(budget.status?.conditions, 'DisruptionAllowed');
     if (
@@ -102,7 +110,7 @@ export const budgetRules: Rules<PodDisruptionBudget, { pods: readonly Pod[]; riv
             waitThen('ask `kubelab why` about the workload.'),
           )
         : through(`${blocks} too few of its pods are healthy.`, pod, counts);
-    const change =
+    const spec =
       budget.spec?.minAvailable === undefined
         ? { maxUnavailable: 1 }
         : { minAvailable: Math.max(0, expectedPods - 1) };
@@ -114,7 +122,9 @@ export const budgetRules: Rules<PodDisruptionBudget, { pods: readonly Pod[]; riv
       'budget',
       `${blocks} it requires ${demand}.`,
       [counts],
-      `Relax it with ${patch(facts, { spec: change })}, or run more replicas.`,
+      expectedPods > 1
+        ? advise`Relax it with ${change('relax-budget', patch(facts, { spec }))}, or run more replicas.`
+        : 'Run more replicas. A budget that allows an eviction now would let a drain stop the only pod.',
     );
   },
 };

@@ -5,6 +5,7 @@ export const SEVERITIES = {
   problem: 'problem',
   brief: 'in progress at first, then a problem',
   routine: "note for a workload's pod, otherwise a problem",
+  warning: 'possible problem',
   note: 'note',
   none: 'not reported',
 } as const;
@@ -21,10 +22,11 @@ interface Row {
 const withSeverity =
   (severity: Row['severity']) =>
   (meaning: string, more?: Pick<Row, 'noteFor' | 'isSymptom'>): Row => ({ severity, meaning, ...more });
-const [problem, brief, routine, note, none] = [
+const [problem, brief, routine, warning, note, none] = [
   withSeverity('problem'),
   withSeverity('brief'),
   withSeverity('routine'),
+  withSeverity('warning'),
   withSeverity('note'),
   withSeverity('none'),
 ];
@@ -77,7 +79,7 @@ export const CAUSES = {
   'listen-address': problem('A program listens on another address than the request uses'),
   listener: problem('A listener is invalid, or does not accept a route'),
   'load-balancer': problem('A LoadBalancer Service has no external address'),
-  log: note('A ready container logs errors'),
+  log: warning('A ready container logs errors'),
   member: problem('A process of the lab is not running'),
   memory: problem('A container was OOM-killed'),
   metrics: brief('An autoscaler gets no metrics'),
@@ -119,6 +121,7 @@ export const CAUSES = {
   resize: problem('A pod or claim cannot be resized'),
   restart: note('A container has restarted and is running again'),
   route: problem('No route serves a request or a Gateway', { noteFor: ['Gateway'] }),
+  running: note('A Job has been running for a while'),
   runtime: problem("The container runtime's systemd unit is stopped or failing"),
   sandbox: problem("A pod's sandbox cannot be created"),
   schedule: problem("A CronJob's schedule is invalid"),
@@ -127,6 +130,7 @@ export const CAUSES = {
   selector: problem('A selector matches no pods, or those of another autoscaler', { noteFor: [BUDGET] }),
   service: problem('A backend Service is missing'),
   'service-port': problem("A Service does not have a request's port"),
+  sidecar: warning('A container keeps running after another one of its pod has completed'),
   'source-range': problem("A load balancer does not admit the client's address"),
   start: problem('A container cannot be started'),
   starting: problem('An object is not ready yet', { isSymptom: true, noteFor: [BUDGET] }),
@@ -143,7 +147,9 @@ export const CAUSES = {
   volume: problem('A volume cannot be attached or mounted'),
   warning: problem('An object has Warning events'),
   webhook: problem("A webhook or policy rejects the deletion of a namespace's objects"),
-  workload: problem('A workload runs no pods', { noteFor: [BUDGET, 'PersistentVolumeClaim'] }),
+  workload: problem('A workload runs no pods', {
+    noteFor: ['Service', 'HorizontalPodAutoscaler', BUDGET, 'PersistentVolumeClaim'],
+  }),
 } satisfies Record<string, Row>;
 
 export type Cause = keyof typeof CAUSES;

@@ -2,6 +2,7 @@
 import type { Lease, Pod } from '@kubelab/api';
 import { builtInContainer, isMemberPod, isPodReady } from '@kubelab/api/pods';
 import { errorMessage } from '@kubelab/component-base/errors';
+import { advise, change, type Steps } from './changes.ts';
 import { because, type Explanation } from './facts.ts';
 import { LEASES, PODS } from './kinds.ts';
 import { type Lookup, subjectOf } from './rules.ts';
@@ -50,19 +51,22 @@ export async function whyNoProxy(node: string, look: Lookup): Promise<Explanatio
     check(`${node}:10256`).then(() => undefined, errorMessage),
   ]);
   if (failure === undefined) return undefined;
+  const [stop, start] = ['stop', 'start'].map((verb) =>
+    change('restart-node', `\`kubelab ${verb} ${node}\``),
+  );
   return because(
     'kube-proxy',
     `kube-proxy on node ${node} fails its health check, so changes to Services do not take effect there.`,
     [failure],
-    `Restart the node with \`kubelab stop ${node}\` and \`kubelab start ${node}\`.`,
+    advise`Restart the node with ${stop} and ${start}.`,
   );
 }
 
-export function reviveStep(member: string, noun = 'it'): string {
-  const [start, resume, reconnect] = ['start', 'resume', 'reconnect'].map(
-    (verb) => `\`kubelab ${verb} ${member}\``,
+export function reviveStep(member: string, noun = 'it'): Steps {
+  const [start, resume, reconnect] = ['start', 'resume', 'reconnect'].map((verb) =>
+    change('start-member', `\`kubelab ${verb} ${member}\``),
   );
-  return `Start ${noun} with ${start}. If \`kubelab status\` shows it as paused or cut off, use ${resume} or ${reconnect}.`;
+  return advise`Start ${noun} with ${start}. If \`kubelab status\` shows it as paused or cut off, use ${resume} or ${reconnect}.`;
 }
 
 /** Returns the name of the lab process that a pod in kube-system represents. */

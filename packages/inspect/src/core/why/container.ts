@@ -3,6 +3,7 @@ import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/ap
 import { humanDuration } from '@kubelab/api/age';
 import { getCondition } from '@kubelab/api/conditions';
 import type { Cause } from './causes.ts';
+import { advise, change } from './changes.ts';
 import { PATIENCE_MS } from './elapsed.ts';
 import {
   because,
@@ -16,9 +17,10 @@ import {
   waitOr,
 } from './facts.ts';
 import { CONFIG_MAPS, SECRETS } from './kinds.ts';
-import { isFlapping, runMsOf, START_MS } from './pods.ts';
+import { isFlapping, runMsOf, START_MS, statusesOf } from './pods.ts';
 import { probeFault, type ProbeType } from './probe.ts';
 import type { Programs } from './program.ts';
+import type { Lookup } from './rules.ts';
 
 const IMAGE_STEPS: Readonly<Record<string, string>> = {
   InvalidImageName: 'Correct the image name.',
@@ -28,7 +30,7 @@ const IMAGE_STEPS: Readonly<Record<string, string>> = {
     "Check the image name and the pod's `imagePullSecrets`, or load a local image with `kubelab load IMAGE`.",
 };
 /** The errors of a pull, tried in order. Registries answer alike for a private repository and a missing one. */
-const PULL_ERRORS: readonly (readonly [sign: RegExp, reason: string, next: string])[] = [
+const PULL_ERRORS: readonly (readonly [sign: RegExp, reason: string, next: string, withSecret?: string])[] = [
   [
     /does not exist or may require/,
     'The repository does not exist, or is private.',
@@ -36,8 +38,10 @@ const PULL_ERRORS: readonly (readonly [sign: RegExp, reason: string, next: strin
   ],
   [
     /\b40[13] |unauthorized|authorization failed|no basic auth|denied/i,
-    'The registry requires valid credentials.',
-    "Create a Secret of the type `docker-registry` for this registry, and name it in the pod's `imagePullSecrets`.",
+    'The name is wrong, or the registry requires valid credentials.',
+    'Check the image name first, because registries also deny access to a repository that does not exist. ' +
+      "If it is private, create a Secret of the type `docker-registry`, and name it in the pod's `imagePullSecrets`.",
+    "Check the credentials and the registry's host name in the pod's `imagePullSecrets`, and then the image name.",
   ],
   [
     /\b429 |toomanyrequests/,
@@ -45,7 +49,13 @@ const PULL_ERRORS: readonly (readonly [sign: RegExp, reason: string, next: strin
     'Add `imagePullSecrets`, or load the image with `kubelab load IMAGE`.',
   ],
   [
-    /no such host|dial tcp|timeout|deadline exceeded|x509|HTTP response to HTTPS/i,
+    /x509|unknown authority/,
+    "The node does not trust the registry's certificate.",
+    'If the registry or a proxy uses a private CA, add that CA as docs/image.md describes. ' +
+      'Otherwise, check the host name and the certificate.',
+  ],
+  [
+    /no such host|dial tcp|timeout|deadline exceeded|HTTP response to HTTPS/i,
     'The node cannot connect to the registry.',
     "Check the registry's host name and the network, or load the image with `kubelab load IMAGE`.",
   ],
@@ -74,18 +84,18 @@ export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explan
       spec?.image ?? '',
       '',
     );
-    const [, detail = '', next = imageStep] =
+    const [, detail = '', next = imageStep, withSecret = next] =
       (reason.includes('ImagePull') && PULL_ERRORS.find(([sign]) => sign.test(error))) || [];
     const secret = eventText(findEvent(facts, ['FailedToRetrieveImagePullSecret']));
     return because(
       'image',
       `${who} cannot get its image "${spec?.image}". ${detail}`.trim(),
       [state, secret],
-      next,
+      facts.object?.spec.imagePullSecrets?.length ? withSecret : next,
     );
   }
   if (/^(CreateContainer\w*|RunContainer|PostStartHook)Error$/.test(reason)) {
-    const failed = because('start', `${who} cannot be started.`, [state], "Correct the container's spec.");
+    const failed = whyNotStarted(facts, status.name, waiting?.message, state);
     return missingObject(facts, waiting?.message, state) ?? failed;
   }
   // After a restart of its node, a container stays terminated until the pod has its volumes and a sandbox.
@@ -142,6 +152,31 @@ export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explan
   return isExpected ? { ...found, weight: 'pending' } : found;
 }
 
+/** Blames the command or the seccomp profile only if the runtime's message does. */
+function whyNotStarted(
+  facts: Facts<Pod>,
+  name: string,
+  message: string | undefined,
+  evidence: string,
+): Explanation {
+  const { who, spec } = containerOf(facts, name);
+  const { localhostProfile: profile } =
+    spec?.securityContext?.seccompProfile ?? facts.object?.spec.securityContext?.seccompProfile ?? {};
+  const failed = (what: string, next: string) => because('start', `${who} ${what}.`, [evidence], next);
+  if (profile !== undefined && /seccomp/i.test(message ?? ''))
+    return failed(
+      `cannot load its seccomp profile ${profile}`,
+      'Put a valid profile at that path below /var/lib/kubelet/seccomp on every node, or correct `localhostProfile`.',
+    );
+  if (/\bexec: "|executable file not found|exec format error|no command specified/i.test(message ?? ''))
+    return failed('cannot run its command', 'Correct `command`, or the image.');
+  if (profile === undefined) return failed('cannot be started', 'Correct the setting that the error names.');
+  return failed(
+    `cannot be started, and has the seccomp profile ${profile}`,
+    'The profile may deny a system call that the start needs. If the pod starts with `type: RuntimeDefault`, the profile is the cause.',
+  );
+}
+
 function probeFailure(own: Facts, type: ProbeType) {
   return findEvent(own, ['Unhealthy'], new RegExp(`^${type} probe`, 'i'));
 }
@@ -185,7 +220,7 @@ export function whyEnded(
     return because('memory', `${who} was killed because it needed more memory than ${what}.`, [ended], next);
   }
   if (end.reason === 'StartError' || end.reason === 'ContainerCannotRun')
-    return because('start', `${who} cannot run its command.`, [ended], 'Correct `command`, or the image.');
+    return whyNotStarted(facts, name, end.message, ended);
   if (end.reason === 'ContainerStatusUnknown' && containerID === undefined && restartCount === 0) {
     const failure = eventText(findEvent(own, ['Failed']));
     const next = 'Fix the error in its events, and recreate the pod.';
@@ -245,13 +280,30 @@ function whyNotCreated(facts: Facts<Pod>): Explanation | undefined {
   );
 }
 
-function missingObject(facts: Facts, message = '', evidence?: string): Explanation | undefined {
-  const [, word, name = ''] = /\b(secret|configmap) "([^"]+)" not found/.exec(message) ?? [];
+const NOT_FOUND = /\b(secret|configmap) "([^"]+)" not found/;
+
+/** Maps the name of each Secret or ConfigMap that the pod lacks to an existing one that resembles it. */
+export async function gatherSimilar(pod: Pod, look: Lookup) {
+  const similar = new Map<string, string | undefined>();
+  for (const each of [...statusesOf(pod).map(({ state }) => state?.waiting), ...look.events]) {
+    const [, word, name] = NOT_FOUND.exec(each?.message ?? '') ?? [];
+    if (name !== undefined)
+      similar.set(name, await look.similar(word === 'secret' ? SECRETS : CONFIG_MAPS, name));
+  }
+  return similar;
+}
+
+function missingObject(
+  facts: Facts & { similar?: ReadonlyMap<string, string | undefined> },
+  message = '',
+  evidence?: string,
+): Explanation | undefined {
+  const [, word, name = ''] = NOT_FOUND.exec(message) ?? [];
   const [, key, keyKind, keyOwner] = /couldn't find key (\S+) in (\w+) [^/]+\/(\S+)/.exec(message) ?? [];
   const pod = `Pod ${facts.subject.name}`;
   if (keyKind !== undefined && keyOwner !== undefined) {
     const cause = keyKind === 'Secret' ? 'secret' : 'configmap';
-    const next = `Add it with ${kubectl(facts, 'edit', cause, keyOwner)}. The pod then starts by itself.`;
+    const next = `Add it with ${kubectl(facts, 'edit', cause, keyOwner)}, or correct the key in the pod's spec.`;
     return because(
       cause,
       `${pod} needs the key ${key}, which is missing from ${keyKind} ${keyOwner}.`,
@@ -262,7 +314,11 @@ function missingObject(facts: Facts, message = '', evidence?: string): Explanati
   if (word === undefined) return undefined;
   const [kind, ...type] = word === 'secret' ? ['Secret', 'generic'] : ['ConfigMap'];
   const create = kubectl(facts, 'create', word, ...type, name, '--from-literal=KEY=VALUE');
-  const next = `Create it, for example with ${create}. The pod then starts by itself.`;
+  const similar = facts.similar?.get(name);
+  const next =
+    similar === undefined
+      ? advise`Create it, for example with ${change('create-config', create)}. The pod then starts by itself.`
+      : `Correct the name in the pod's spec if you meant ${kind} ${similar}. Otherwise, create ${name}.`;
   const found = because(
     word === 'secret' ? word : 'configmap',
     `${pod} needs the ${kind} ${name}, which does not exist in its namespace.`,

@@ -1,6 +1,8 @@
 /** Explains why a deleted object still exists. */
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
+import { controllerOf } from '@kubelab/api/owners';
 import { isPodTerminal, isTerminating } from '@kubelab/api/pods';
+import { advise, change, type Steps } from './changes.ts';
 import { dependentsOf } from './dependents.ts';
 import {
   address,
@@ -21,7 +23,7 @@ import {
   waitThen,
 } from './facts.ts';
 import { CLAIMS, isKind, PODS, VOLUMES } from './kinds.ts';
-import { claimsOf } from './pods.ts';
+import { claimsOf, lossWarning } from './pods.ts';
 import type { Known, Lookup, Rules } from './rules.ts';
 
 const CLAIM_PROTECTION = 'kubernetes.io/pvc-protection';
@@ -49,7 +51,8 @@ const FINALIZERS = new Map<string, readonly [until: string, next: Advice]>([
 const PROTECTIVE = /protect|^external-attacher\/|^([^/]+\.)?(kubernetes|k8s)\.io\//;
 
 interface Related {
-  users: readonly string[];
+  /** The pods that use the claim, or the volume's claim. */
+  users: readonly Pod[];
   /** The volume of a claim. */
   volume: PersistentVolume | undefined;
 }
@@ -66,23 +69,24 @@ export const deletionRules: Rules<AnyObject, Related> = {
     if (!isKind(facts.subject, CLAIMS) || status?.phase !== 'Bound') return found;
     return {
       ...found,
-      next: `${dataWarning(spec?.volumeName, facts.volume)} ${found.next}`,
+      ...advise`${dataWarning(spec?.volumeName, facts.volume)} ${found}`,
       whenOverdue: undefined,
     };
   },
 };
 
 /** WHY-2: describes what happens to a volume's data when its claim is deleted. Assumes data loss if the volume could not be read. */
-function dataWarning(name: string | undefined, volume: PersistentVolume | undefined): string {
+function dataWarning(name: string | undefined, volume: PersistentVolume | undefined): Steps | string {
   const policy = volume?.spec?.persistentVolumeReclaimPolicy;
   if (policy === 'Retain') return `The data of volume ${name} is kept, because its reclaim policy is Retain.`;
   const retain = patchIn(undefined, `pv/${name}`, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
   const loss = policy === undefined ? 'may be destroyed' : `is destroyed (reclaim policy ${policy})`;
-  return `Warning: when the claim is removed, the data of volume ${name} ${loss}. To keep it, first run ${retain}.`;
+  return advise`Warning: when the claim is removed, the data of volume ${name} ${loss}.
+          To keep it, first run ${change('retain-volume', retain)}.`;
 }
 
 async function gatherBlockers(object: AnyObject, look: Lookup) {
-  const { finalizers = [], name, uid } = object.metadata;
+  const { finalizers = [], uid } = object.metadata;
   if (finalizers.includes(FOREGROUND)) {
     const blocking = (await dependentsOf(object, look, 'all')).find((each) =>
       each.object.metadata.ownerReferences?.some(
@@ -92,13 +96,17 @@ async function gatherBlockers(object: AnyObject, look: Lookup) {
     if (blocking !== undefined)
       return { awaited: await look.in(blocking.namespace).about(blocking, blocking.name) };
   }
-  if (!finalizers.includes(CLAIM_PROTECTION)) return {};
-  const pods = (await look.list<Pod>(PODS)).filter(
-    (pod) => pod.spec.nodeName !== undefined && claimsOf(pod).includes(name),
+  const claim = finalizers.includes(VOLUME_PROTECTION)
+    ? (object as PersistentVolume).spec?.claimRef
+    : finalizers.includes(CLAIM_PROTECTION) && object.metadata;
+  if (!claim) return {};
+  const pods = (await look.in(claim.namespace).list<Pod>(PODS)).filter(
+    (pod) => pod.spec.nodeName !== undefined && claimsOf(pod).includes(claim.name ?? ''),
   );
+  if (claim !== object.metadata) return { users: pods };
   const users = pods.filter((pod) => !isTerminating(pod));
   return {
-    users: users.toSorted((a, b) => Number(isPodTerminal(a)) - Number(isPodTerminal(b))).map(nameOf),
+    users: users.toSorted((a, b) => Number(isPodTerminal(a)) - Number(isPodTerminal(b))),
     awaited: users.length > 0 ? undefined : await look.about(PODS, pods[0]?.metadata.name),
   };
 }
@@ -111,19 +119,26 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
   const waiting = whyAwaited(facts, awaited, ...held);
   if (waiting !== undefined) return waiting;
   const until = (what: string) => `${title(facts)} is stuck in Terminating until ${what}.`;
-  if (users.length > 0) {
-    const remove = kubectl(facts, 'delete', 'pod', ...users.slice(0, 5));
-    const next = `To complete the deletion, run ${remove}, and scale down any workload that would recreate those pods.`;
-    return because('finalizer', until('no pod uses it'), [...held, `pods: ${some(users)}`], next);
-  }
+  const used = users.length === 0 ? undefined : `pods: ${some(users.map(nameOf))}`;
   const { spec, status } = object as PersistentVolume;
   if (finalizers.includes(VOLUME_PROTECTION) && status?.phase === 'Bound') {
     const { namespace, name = '' } = spec?.claimRef ?? {};
     const answer = `${title(facts)} is Terminating, but pods can use it as before until its claim ${namespace}/${name} is deleted.`;
-    const remove = kubectlIn(namespace, 'delete', 'pvc', name);
+    const remove = change('delete-claim', kubectlIn(namespace, 'delete', 'pvc', name));
     const warning = dataWarning(nameOf(object), object as PersistentVolume);
-    const next = `Keep the claim while you need the volume. ${warning} The deletion cannot be canceled. To complete it, run ${remove}.`;
-    return because('finalizer', answer, held, next);
+    const last = used === undefined ? advise`To complete it, run ${remove}.` : 'Pods still use the claim.';
+    const next = advise`Keep the claim while you need the volume. ${warning} The deletion cannot be canceled. ${last}`;
+    return because('finalizer', answer, [...held, used], next);
+  }
+  if (finalizers.includes(CLAIM_PROTECTION) && used !== undefined) {
+    const owner = users.map((pod) => (isPodTerminal(pod) ? undefined : controllerOf(pod))).find(Boolean);
+    const remove = kubectl(facts, 'delete', 'pod', ...users.slice(0, 5).map(nameOf));
+    const next =
+      owner === undefined
+        ? advise`To complete the deletion, run ${change('delete-pod', remove, users.map(lossWarning).find(Boolean))}.`
+        : `${owner.kind} ${owner.name} would replace a deleted pod with one that needs the claim too. ` +
+          `Remove the volume from the workload, or scale the workload to 0, which stops the application.`;
+    return because('finalizer', until('no pod uses it'), [...held, used], next);
   }
   // Prefer a finalizer that no built-in controller removes, because it is more likely to be blocking the deletion.
   const finalizer = finalizers.find((name) => !FINALIZERS.has(name)) ?? finalizers[0];
@@ -138,13 +153,13 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
     return because('finalizer', removed, held, next);
   }
   const path = `/metadata/finalizers/${finalizers.indexOf(finalizer)}`;
-  const change = JSON.stringify([
+  const removal = JSON.stringify([
     { op: 'test', path, value: finalizer },
     { op: 'remove', path },
   ]);
-  const command = kubectl(facts, 'patch', address(facts), '--type=json', '-p', change);
-  const skip = `As a last resort, ${command} skips its cleanup, which can lose data or leave resources behind.`;
-  const next = `Start the controller that owns this finalizer. ${skip}`;
+  const command = kubectl(facts, 'patch', address(facts), '--type=json', '-p', removal);
+  const remove = change('remove-finalizer', command);
+  const next = advise`Start the controller that owns this finalizer. As a last resort, remove it with ${remove}.`;
   return because('finalizer', removed, held, next);
 }
 

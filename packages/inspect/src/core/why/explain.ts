@@ -3,13 +3,15 @@ import type { Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { plainText } from '../plain-text.ts';
 import { rulesFor } from './all-rules.ts';
+import type { Steps } from './changes.ts';
 import { withElapsedTime } from './elapsed.ts';
 import {
-  type Explanation,
   eventText,
+  type Explanation,
   type Facts,
   type Finding,
   isProblem,
+  isWarning,
   timeOf,
   title,
   unknown,
@@ -56,7 +58,11 @@ export function diagnose(facts: Facts): Diagnosis {
     .filter(({ type }) => type === 'Warning')
     .slice(0, WARNINGS_MAX)
     .map((event) => `${humanDuration(Math.max(0, facts.nowMs - timeOf(event)))} ago, ${eventText(event)}`);
-  const notes = (found.notes ?? []).flatMap(({ answer, evidence }) => [`note: ${answer}`, ...evidence]);
+  const notes = (found.notes ?? []).flatMap((note) =>
+    isWarning(note)
+      ? [`possible problem: ${note.answer}`, ...note.evidence, `next: ${note.next}`]
+      : [`note: ${note.answer}`, ...note.evidence],
+  );
   const details = [`examined: ${found.examined}`, ...notes, ...warnings].map(safe);
   const [doubt] = facts.doubts ?? [];
   if (found.outcome === 'healthy' && doubt !== undefined) {
@@ -87,12 +93,36 @@ export function find(facts: Facts): Finding {
     isProblem(awaited) ? awaited : undefined,
     awaited !== undefined && 'notes' in awaited ? awaited.notes : undefined,
   );
+  if ('outcome' in found && found.outcome === 'healthy' && found.notes?.some(isWarning))
+    return {
+      ...found,
+      outcome: 'unknown',
+      summary: `Kubernetes reports no problem with ${title(facts)}, but it may not work.`,
+    };
   return isProblem(found) ? { ...withElapsedTime(facts, found), source: facts } : found;
 }
 
 /** Returns the fields that are shown to the user, made safe for display. */
-export function sanitized({ cause, answer, evidence, next }: Explanation): Explanation {
-  return { cause, answer: safe(answer), evidence: evidence.map(safe), next: safe(next) };
+export function sanitized({ cause, answer, evidence, ...steps }: Explanation): Explanation {
+  return { cause, answer: safe(answer), evidence: evidence.map(safe), ...sanitizedSteps(steps) };
+}
+
+/** Advice may be longer than other text, so that a long command does not cut off its warning. */
+export function sanitizedSteps({ next, changes = [] }: Steps): Steps {
+  return {
+    next: plainText(next.replace(/\s+/g, ' ')),
+    changes: changes.map(({ command, warning, yaml, action }) => ({
+      action,
+      command: plainText(command),
+      warning: warning && safe(warning),
+      yaml: yaml && plainText(yaml),
+    })),
+  };
+}
+
+export function stepLines({ next, changes = [] }: Steps): string[] {
+  const yaml = changes.flatMap((each) => each.yaml?.trimEnd().split('\n') ?? []);
+  return [`Next: ${next}`, ...yaml.map((line) => `  ${line}`)];
 }
 
 /** Sanitizes a message for display, because it may contain a container's output. */
@@ -101,8 +131,8 @@ export function safe(text: string): string {
 }
 
 /** Formats the explanation as text for a terminal. */
-export function renderExplanation({ answer, evidence, next }: Explanation): string {
-  return [answer, ...evidence.map((line) => `  ${line}`), `Next: ${next}`, ''].join('\n');
+export function renderExplanation({ answer, evidence, ...steps }: Explanation): string {
+  return [answer, ...evidence.map((line) => `  ${line}`), ...stepLines(steps), ''].join('\n');
 }
 
 export function renderDiagnosis({ summary, details, unread, explanation }: Diagnosis): string {

@@ -1,7 +1,8 @@
 import type { Event, Node, ObjectMeta } from '@kubelab/api';
 import type { Condition } from '../objects.ts';
 import { someOf } from '../plain-text.ts';
-import type { Cause } from './causes.ts';
+import { type Cause, CAUSES } from './causes.ts';
+import type { Steps } from './changes.ts';
 
 /** The object to explain. */
 export interface Subject {
@@ -46,7 +47,7 @@ export interface Facts<T = AnyObject> {
   readonly quota?: Explanation | undefined;
 }
 
-export interface Explanation {
+export interface Explanation extends Steps {
   readonly cause: Cause;
   /** One or two sentences. */
   readonly answer: string;
@@ -56,11 +57,13 @@ export interface Explanation {
   readonly link?: { readonly waits: string; readonly inner: Explanation } | undefined;
   /** The object that this explains. It is not set for the part of an explanation that has no object of its own. */
   readonly source?: Facts | undefined;
-  readonly next: string;
   /** Alternative advice that is shown if `next` says to wait but the object has not changed for a long time. May be empty. */
   readonly whenOverdue?: string | undefined;
-  /** Set if a scan should raise no alarm: the state may resolve on its own (`pending`), or may be harmless (`minor`). */
-  readonly weight?: 'pending' | 'minor' | undefined;
+  /**
+   * Overrides the cause's severity: the state may resolve on its own (`pending`), may or may not be a fault
+   * (`warning`), or is probably harmless (`note`).
+   */
+  readonly weight?: 'pending' | 'warning' | 'note' | undefined;
   /** Set for a Service if some of its other ports work. */
   readonly isPartial?: boolean;
   /** The object to repair, if it is not the subject. A scan merges the explanations that name the same one. */
@@ -70,7 +73,7 @@ export interface Explanation {
 }
 
 /** The next step that is suggested to the user. To advise waiting, build the value with `wait`, `waitOr` or `waitThen`. */
-export type Advice = string | Pick<Explanation, 'next' | 'whenOverdue'>;
+export type Advice = string | Pick<Explanation, 'next' | 'changes' | 'whenOverdue'>;
 
 /** The result when the rules find no problem. */
 export interface Clear {
@@ -88,7 +91,12 @@ export interface Clear {
 export type Finding = Explanation | Clear;
 
 export function isProblem(finding: Finding | undefined): finding is Explanation {
-  return finding !== undefined && 'cause' in finding && finding.cause !== 'completed';
+  return finding !== undefined && 'cause' in finding && CAUSES[finding.cause].severity !== 'none';
+}
+
+/** Whether this may be a fault, so that the outcome cannot be `healthy`. */
+export function isWarning({ cause, weight }: Explanation): boolean {
+  return (weight ?? CAUSES[cause].severity) === 'warning';
 }
 
 export function healthy(summary: string, examined: string): Clear {
@@ -136,7 +144,7 @@ export function through(
   const all = [...evidence, inner.link?.waits, ...inner.evidence];
   const root = chainOf(inner).at(-1) ?? inner;
   return {
-    ...because(inner.cause, `${sentence} ${root.answer}`, all, inner.next),
+    ...because(inner.cause, `${sentence} ${root.answer}`, all, { next: inner.next, changes: inner.changes }),
     link: { waits: sentence, inner },
     culprit: inner.culprit,
   };

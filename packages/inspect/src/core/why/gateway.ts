@@ -1,4 +1,5 @@
 /** Explains why a Gateway does not accept connections. */
+import { advise, change } from './changes.ts';
 import {
   type AnyObject,
   because,
@@ -130,8 +131,11 @@ async function whyNoClass({ metadata, spec }: Gateway, look: Lookup): Promise<Ex
   const own = classes.find((one) => nameOf(one) === spec.gatewayClassName);
   const bad = failing(own?.status, 'Accepted');
   if (own !== undefined && bad === undefined) return undefined;
-  const other = classes.find((one) => failing(one.status, 'Accepted') === undefined);
+  const [other, another] = classes.filter((one) => failing(one.status, 'Accepted') === undefined);
   const target = `gateways.${GROUP}/${metadata.name}`;
+  const use =
+    other &&
+    change('set-class', patchIn(metadata.namespace, target, { spec: { gatewayClassName: nameOf(other) } }));
   return because(
     'class',
     `Gateway ${metadata.name} names GatewayClass ${spec.gatewayClassName}, ` +
@@ -139,8 +143,9 @@ async function whyNoClass({ metadata, spec }: Gateway, look: Lookup): Promise<Ex
     [conditionText(bad) ?? `gateway classes: ${some(classes.map(nameOf)) || 'none'}`],
     other === undefined
       ? 'Install a Gateway controller and its GatewayClass.'
-      : `Install its controller, or use another class, ` +
-          `for example with ${patchIn(metadata.namespace, target, { spec: { gatewayClassName: nameOf(other) } })}.`,
+      : another !== undefined
+        ? 'Install its controller, or set `gatewayClassName` to the class that you meant.'
+        : advise`Install its controller, or use the only accepted class with ${use}.`,
   );
 }
 
@@ -166,7 +171,7 @@ async function whyNotValid(kind: Kind, gateway: Gateway, listener: Listener, loo
       'certificate',
       `${name} cannot use its certificate.`,
       [conditionText(bad)],
-      replaceCertificate(secret),
+      await replaceCertificate(secret, look),
     );
   return because('listener', `${name} is not valid.`, [conditionText(bad)], correct(kind, gateway));
 }

@@ -2,12 +2,13 @@
 import type { Event, Pod } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
 import { errorMessage } from '@kubelab/component-base/errors';
+import { nearest } from '@kubelab/component-base/flags';
 import { readSockets } from '../path/sockets.ts';
 import { rulesFor } from './all-rules.ts';
 import { whyDown } from './components.ts';
 import { find } from './explain.ts';
-import { type AnyObject, type Facts, isProblem, type Subject, timeOf } from './facts.ts';
-import { EVENTS, isKind, type Kind, PODS, pathOf, type Read, type ReadText } from './kinds.ts';
+import { type AnyObject, type Facts, isProblem, nameOf, type Subject, timeOf } from './facts.ts';
+import { EVENTS, isKind, type Kind, ONLY_METADATA, pathOf, PODS, type Read, type ReadText } from './kinds.ts';
 import { quotaFor } from './quota.ts';
 import type { Lookup } from './rules.ts';
 
@@ -33,11 +34,12 @@ export async function gather(
 }
 
 /** Returns a reader that reads each path only once, even if several objects need it. */
-export function remembering<R extends (path: string) => Promise<unknown>>(read: R): R {
+export function remembering<R extends (path: string, accept?: string) => Promise<unknown>>(read: R): R {
   const answers = new Map<string, Promise<unknown>>();
-  return ((path) => {
-    const answer = answers.get(path) ?? read(path);
-    answers.set(path, answer);
+  return ((path, accept) => {
+    const key = `${path} ${accept}`;
+    const answer = answers.get(key) ?? read(path, accept);
+    answers.set(key, answer);
     return answer;
   }) as R;
 }
@@ -124,7 +126,15 @@ export class Question {
     const failed = (what: string) => (error: unknown) => {
       throw new Error(`cannot read ${what}: ${errorMessage(error)}`, { cause: error });
     };
-    const read = <T>(kind: Kind, path: string) => this.#read<T>(path).catch(failed(kind.resource));
+    const read = <T>(kind: Kind, path: string, accept?: string) =>
+      this.#read<T>(path, accept).catch(failed(kind.resource));
+    const list = async <T>(kind: Kind, query: Record<string, string> = {}, accept?: string) => {
+      const found = await read<{ items: T[] | null }>(kind, listPath(kind, namespace, query), accept);
+      if (found === undefined)
+        throw new Error(`cannot read ${kind.resource}: the server has no such resource type`);
+      return found.items ?? [];
+    };
+    const metadata = (kind: Kind) => list<AnyObject>(kind, {}, ONLY_METADATA);
     const optional = <T>(reading: Promise<T>) =>
       reading.catch((error: unknown) => void this.unread.add(errorMessage(error)));
     const about = async (other: Subject) => {
@@ -150,12 +160,11 @@ export class Question {
       },
       in: within,
       get: (kind, name) => read(kind, `${pathOf(kind, namespace)}/${encodeURIComponent(name)}`),
-      async list<T>(kind: Kind, query: Record<string, string> = {}) {
-        const list = await read<{ items: T[] | null }>(kind, listPath(kind, namespace, query));
-        if (list === undefined)
-          throw new Error(`cannot read ${kind.resource}: the server has no such resource type`);
-        return list.items ?? [];
-      },
+      list,
+      metadata,
+      // Any two very short names are similar.
+      similar: async (kind, name = '') =>
+        name.length > 3 ? nearest(name, ((await optional(metadata(kind))) ?? []).map(nameOf)) : undefined,
       optional,
       mayReadLog: (key) => {
         if (!this.readyLogs.has(key)) this.readyLogs.set(key, this.readyLogs.size);

@@ -1,5 +1,6 @@
 /** Explains why an Ingress does not route requests. */
 import type { Ingress, IngressClass } from '@kubelab/api';
+import { advise, change } from './changes.ts';
 import { hasEnforcerNote } from './cni-plugin.ts';
 import {
   because,
@@ -140,6 +141,9 @@ function whyNoClass(facts: Known<Ingress, Related>, hasAddress: boolean): Explan
   const next =
     classes[0] === undefined
       ? 'Install an ingress controller. Labs with hollow nodes and kind clusters do not include one.'
-      : `Use a class that exists, for example with ${patch(facts, { spec: { ingressClassName: nameOf(classes[0]) } })}.`;
+      : classes.length > 1
+        ? 'Use a class that exists. The class decides which controller serves the Ingress, and who can reach it.'
+        : advise`Use the only class that exists with
+          ${change('set-class', patch(facts, { spec: { ingressClassName: nameOf(classes[0]) } }))}.`;
   return because('class', answer, [`ingress classes: ${some(classes.map(nameOf)) || 'none'}`], next);
 }

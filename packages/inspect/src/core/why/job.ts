@@ -3,9 +3,11 @@ import type { CronJob, Job, Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { getCondition } from '@kubelab/api/conditions';
 import { parseCron } from '@kubelab/api/cron';
+import { controllerOf } from '@kubelab/api/owners';
 import { isPodActive } from '@kubelab/api/pods';
 import { attempt } from '@kubelab/component-base/errors';
 import { gatherRejected, type Rejected, whyRejected } from './admission.ts';
+import { advise, change } from './changes.ts';
 import { PATIENCE_MS } from './elapsed.ts';
 import {
   because,
@@ -24,7 +26,7 @@ import {
   unknown,
 } from './facts.ts';
 import { JOBS, PODS } from './kinds.ts';
-import { inTrouble, lastRestarted, ownedBy, selecting } from './pods.ts';
+import { inTrouble, lastRestarted, oldest, ownedBy, selecting, START_MS } from './pods.ts';
 import { type Known, type Rules, subjectOf } from './rules.ts';
 
 const EXAMINED =
@@ -44,11 +46,14 @@ export const jobRules: Rules<Job, Rejected & { active: readonly Pod[] }> = {
     const unfinished = pods.filter(({ status }) => status?.phase !== 'Succeeded');
     return {
       active: pods.filter(isPodActive),
-      awaited: await look.about(PODS, inTrouble(unfinished) ?? lastRestarted(unfinished)),
+      awaited: await look.about(
+        PODS,
+        inTrouble(unfinished) ?? lastRestarted(unfinished) ?? oldest(unfinished)?.metadata.name,
+      ),
       ...(await gatherRejected(look.events[0]?.message, look)),
     };
   },
-  explain(facts, pod) {
+  explain(facts, pod, notes = []) {
     const {
       object: job,
       active = [],
@@ -63,7 +68,7 @@ export const jobRules: Rules<Job, Rejected & { active: readonly Pod[] }> = {
     if (failure !== undefined) return failure;
     if (suspend === true) return whySuspended(facts, counts);
     if (parallelism === 0) {
-      const next = `Raise it with ${patch(facts, { spec: { parallelism: 1 } })}.`;
+      const next = resumeStep(facts, { parallelism: 1 });
       return because(
         'suspended',
         `${title(facts)} starts no pods because its parallelism is 0.`,
@@ -85,11 +90,19 @@ export const jobRules: Rules<Job, Rejected & { active: readonly Pod[] }> = {
       0,
       facts.nowMs - Date.parse(job.status?.startTime ?? job.metadata.creationTimestamp),
     );
-    if (active.length > 0)
-      return healthy(
+    if (active.length > 0) {
+      const long = because(
+        'running',
+        `${title(facts)} has been running for ${humanDuration(runMs)}, with ${succeeded} of ${job.spec.completions ?? 1} completions.`,
+        [],
+        `Read ${kubectl(facts, 'logs', `job/${facts.subject.name}`)} to see whether it makes progress.`,
+      );
+      const clear = healthy(
         `${title(facts)} is running (${counts}). It started ${humanDuration(runMs)} ago.`,
         EXAMINED,
       );
+      return { ...clear, notes: runMs < START_MS ? notes : [...notes, long] };
+    }
     if (managedBy === 'kubernetes.io/job-controller')
       return because(
         'starting',
@@ -108,19 +121,34 @@ export const jobRules: Rules<Job, Rejected & { active: readonly Pod[] }> = {
 };
 
 function whySuspended(facts: Known<Job | CronJob>, evidence: string): Explanation {
-  const next = `Resume it with ${patch(facts, { spec: { suspend: false } })}.`;
-  return because('suspended', `${title(facts)} is suspended.`, [evidence], next);
+  return because(
+    'suspended',
+    `${title(facts)} is suspended.`,
+    [evidence],
+    resumeStep(facts, { suspend: false }),
+  );
+}
+
+function resumeStep(facts: Known<Job | CronJob>, spec: object) {
+  const owner = controllerOf(facts.object);
+  return owner === undefined || owner.kind === 'CronJob'
+    ? advise`If it is meant to run now, resume it with ${change('resume', patch(facts, { spec }))}.`
+    : `${owner.kind} ${owner.name} decides when it runs, so check that object.`;
 }
 
 function whyFailed(facts: Known<Job>, counts: string, pod?: Explanation): Explanation | undefined {
   const failure = trueCondition(facts.object, 'Failed', 'FailureTarget');
   if (failure === undefined) return undefined;
   const evidence = [conditionText(failure), counts];
-  const remove = kubectl(facts, 'delete', 'job', facts.subject.name);
-  const again = `A failed Job is not retried: save the logs that you need, delete it with ${remove} and create it again.`;
+  const remove = change('delete-job', kubectl(facts, 'delete', 'job', facts.subject.name));
+  const owner = controllerOf(facts.object);
+  const again =
+    owner === undefined
+      ? advise`A failed Job is not retried: delete it with ${remove} and create it again.`
+      : `A failed Job is not retried. Make the correction in ${owner.kind} ${owner.name}, which creates the next one.`;
   if (failure.reason === 'DeadlineExceeded') {
     const rejection = eventText(facts.events.find(({ reason }) => reason === 'FailedCreate'));
-    const next = `Raise \`activeDeadlineSeconds\`, or find out what delayed it. ${again}`;
+    const next = advise`Raise \`activeDeadlineSeconds\`, or find out what delayed it. ${again}`;
     return because(
       'deadline',
       `${title(facts)} has failed because it exceeded its deadline.`,
@@ -129,8 +157,8 @@ function whyFailed(facts: Known<Job>, counts: string, pod?: Explanation): Explan
     );
   }
   if (pod !== undefined)
-    return through(`${title(facts)} has failed.`, { ...pod, next: `${pod.next} ${again}` }, ...evidence);
-  const next = `Its pods were deleted; with \`restartPolicy: Never\` they are kept, with their logs. ${again}`;
+    return through(`${title(facts)} has failed.`, { ...pod, ...advise`${pod} ${again}` }, ...evidence);
+  const next = advise`Its pods were deleted; with \`restartPolicy: Never\` they are kept, with their logs. ${again}`;
   return because('failed', `${title(facts)} has failed.`, evidence, next);
 }
 
@@ -174,7 +202,9 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
       newest?.reason === 'JobAlreadyActive' ||
       (spec.concurrencyPolicy === 'Forbid' && lateMs > START_SLACK_MS);
     if (isSkipping && running !== undefined) {
-      const next = `Wait for it, delete it with ${kubectl(facts, 'delete', 'job', running)}, or change \`concurrencyPolicy\`.`;
+      const next =
+        `Read ${kubectl(facts, 'logs', `job/${running}`)} to see whether it makes progress. ` +
+        `If it is only slow, change the schedule or \`concurrencyPolicy\`.`;
       return because(
         'concurrency',
         `${title(facts)} skips runs because Job ${running} is still running.`,
@@ -216,11 +246,12 @@ function whyMissed(facts: Known<CronJob>, schedule: string): Explanation | undef
   const dueMs = dueTime(object);
   if (dueMs === undefined || nowMs <= dueMs + seconds * 1000 + START_SLACK_MS) return undefined;
   const event = currentWarnings(facts).find(({ reason }) => reason === 'MissSchedule');
+  const remove = change('remove-deadline', patch(facts, { spec: { startingDeadlineSeconds: null } }));
   return because(
     'deadline',
     `${title(facts)} missed a start, because it could not create a Job within ${seconds} s of the scheduled time.`,
     [schedule, `missed: ${new Date(dueMs).toISOString().replace('.000', '')}`, eventText(event)],
-    `Raise \`startingDeadlineSeconds\`, or remove it with ${patch(facts, { spec: { startingDeadlineSeconds: null } })}.`,
+    advise`Raise \`startingDeadlineSeconds\`, or remove it with ${remove}.`,
   );
 }
 

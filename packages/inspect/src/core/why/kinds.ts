@@ -2,8 +2,14 @@
 import { type DiscoveredResource, discoverResources } from '@kubelab/api/discovery';
 import type { Subject } from './facts.ts';
 
-/** Sends a GET request for an API path. Resolves to undefined if the resource does not exist. */
-export type Read = <T>(path: string) => Promise<T | undefined>;
+/**
+ * Sends a GET request for an API path. Resolves to undefined if the resource does not exist. With `accept`, a
+ * reader may return that form of the objects instead of the whole ones.
+ */
+export type Read = <T>(path: string, accept?: string) => Promise<T | undefined>;
+
+export const ONLY_METADATA =
+  'application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io,application/json';
 
 /** Like `Read`, for a response that is not JSON, such as a log. */
 export type ReadText = (path: string) => Promise<string | undefined>;
@@ -21,6 +27,7 @@ export const NAMESPACES = builtIn('', 'namespaces', 'Namespace');
 export const EVENTS = builtIn('', 'events', 'Event');
 export const SECRETS = builtIn('', 'secrets', 'Secret');
 export const CONFIG_MAPS = builtIn('', 'configmaps', 'ConfigMap');
+export const ACCOUNTS = builtIn('', 'serviceaccounts', 'ServiceAccount');
 export const QUOTAS = builtIn('', 'resourcequotas', 'ResourceQuota');
 export const POD_METRICS = { ...builtIn('metrics.k8s.io', 'pods', 'PodMetrics'), version: 'v1beta1' };
 export const SERVICES = builtIn('', 'services', 'Service');
@@ -31,9 +38,11 @@ export const DEPLOYMENTS = builtIn('apps', 'deployments', 'Deployment');
 export const REPLICA_SETS = builtIn('apps', 'replicasets', 'ReplicaSet');
 export const STATEFUL_SETS = builtIn('apps', 'statefulsets', 'StatefulSet');
 export const DAEMON_SETS = builtIn('apps', 'daemonsets', 'DaemonSet');
+export const REVISIONS = builtIn('apps', 'controllerrevisions', 'ControllerRevision');
 export const JOBS = builtIn('batch', 'jobs', 'Job');
 export const CRON_JOBS = builtIn('batch', 'cronjobs', 'CronJob');
 export const BUDGETS = builtIn('policy', 'poddisruptionbudgets', 'PodDisruptionBudget');
+export const PRIORITY_CLASSES = builtIn('scheduling.k8s.io', 'priorityclasses', 'PriorityClass');
 export const LEASES = builtIn('coordination.k8s.io', 'leases', 'Lease');
 export const SLICES = builtIn('discovery.k8s.io', 'endpointslices', 'EndpointSlice');
 export const STORAGE_CLASSES = builtIn('storage.k8s.io', 'storageclasses', 'StorageClass');

@@ -1,59 +1,121 @@
 /** Reads the end of a container's log, and recognizes the errors of the operating system and of Kubernetes in it. */
 import type { ContainerStatus, Pod } from '@kubelab/api';
+import { humanDuration } from '@kubelab/api/age';
 import { withoutColours } from '../plain-text.ts';
 import { because, type Explanation, shellWords, some } from './facts.ts';
 import { pathOf, PODS } from './kinds.ts';
+import { RECENT_MS, runMsOf, START_MS } from './pods.ts';
 import type { Lookup } from './rules.ts';
 
 const READ_LINES = 40;
+/** The errors of a ready container are among the lines about its ordinary work. */
+const READY_LINES = 200;
 const QUOTED_LINES = 3;
 const LINE_CHARACTERS = 400;
-/** Older lines in the log of a ready container may be about a problem that has been fixed. */
-const CURRENT_SECONDS = 30;
-const EARLIER_SECONDS = 3600;
+const READY_SECONDS = 3600;
+const REPEATS = 3;
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT\S+/;
 
 const ERROR =
   /\b(error|fatal|panic|fail(ed|ure)|cannot|can't|unable|denied|refused|forbidden|timed out|bad address)\b|(Error|Exception):|^[EF]\d{4} /i;
+const FAILURE =
+  /no such file|no space left|read-only file system|unreachable|no route to host|HTTP\/[\d.]+"? 5\d\d\b/i;
+/** Counters and fields that report the absence of an error. */
+const NO_ERROR =
+  /\b(0|no|without) (error|failed|failure)\b|\b(error|failed|failure)"?[=:] ?(0|null|<?nil|none|false|"")(?![\w.])/gi;
 export const UNRESOLVED =
   /bad address|no such host|(not|n't|to) resolve|name resolution|not known|ENOTFOUND|EAI_AGAIN|NXDOMAIN|unknown ?host|host not found/i;
 
-/**
- * Reads the log of the container's current run, or of its last failed run if `ofFailure` is true. The lines of
- * a ready container that are no longer current are in `earlier`.
- */
-export async function readLog(pod: Pod, status: ContainerStatus, ofFailure: boolean, look: Lookup) {
+export interface LogLine {
+  readonly text: string;
+  readonly ms: number;
+}
+
+/** Reads the log of the container's current run, or of its last failed run if `ofFailure` is true. */
+export async function readLog(
+  pod: Pod,
+  status: ContainerStatus,
+  ofFailure: boolean,
+  look: Lookup,
+): Promise<LogLine[]> {
+  const isWorking = status.ready && !ofFailure;
   const query = new URLSearchParams({
     container: status.name,
-    tailLines: `${READ_LINES}`,
+    tailLines: `${isWorking ? READY_LINES : READ_LINES}`,
     timestamps: 'true',
     limitBytes: '1000000',
   });
   if (ofFailure && status.state?.terminated === undefined) query.set('previous', 'true');
-  else if (status.ready) query.set('sinceSeconds', `${EARLIER_SECONDS}`);
+  else if (isWorking) query.set('sinceSeconds', `${READY_SECONDS}`);
   const { namespace, name } = pod.metadata;
   const path = `${pathOf(PODS, namespace)}/${name}/log?${query.toString()}`;
-  const isSkipped = query.has('sinceSeconds') && !look.mayReadLog(path);
-  const text = isSkipped ? '' : ((await look.optional(look.text('logs', path, pod.spec.nodeName))) ?? '');
-  const since = query.has('sinceSeconds') ? look.nowMs - CURRENT_SECONDS * 1000 : -Infinity;
-  const { log, earlier } = Object.groupBy(text.split('\n'), (line) =>
-    Date.parse(TIMESTAMP.exec(line)?.[0] ?? '') < since ? 'earlier' : 'log',
-  );
-  return { log: messagesOf(log), earlier: messagesOf(earlier) };
+  if (isWorking && !look.mayReadLog(path)) return [];
+  const all = (await look.optional(look.text('logs', path, pod.spec.nodeName))) ?? '';
+  return all.split('\n').flatMap((line) => {
+    const text = withoutColours(line.replace(TIMESTAMP, ''))
+      .trim()
+      .slice(0, 5 * LINE_CHARACTERS);
+    return text === '' ? [] : { text, ms: Date.parse(TIMESTAMP.exec(line)?.[0] ?? '') || look.nowMs };
+  });
 }
 
-function messagesOf(lines: readonly string[] = []): string[] {
-  return lines
-    .map((line) =>
-      withoutColours(line.replace(TIMESTAMP, ''))
-        .trim()
-        .slice(0, 5 * LINE_CHARACTERS),
-    )
-    .filter(Boolean);
+function isError(line: string): boolean {
+  return ERROR.test(line.replace(NO_ERROR, '')) || FAILURE.test(line) || UNRESOLVED.test(line);
 }
 
 export function errorsIn(log: readonly string[]): string[] {
-  return log.filter((line) => ERROR.test(line) || UNRESOLVED.test(line));
+  return log.filter(isError);
+}
+
+/** The errors of a ready container from which it has not evidently recovered. */
+export interface Errors {
+  /** The latest ones. */
+  readonly lines: readonly string[];
+  readonly sinceMs: number;
+  /** True if the next error is not overdue, given the intervals between the earlier ones. */
+  readonly isRepeating: boolean;
+  /** Its answer is a clause about the container. */
+  readonly found: Explanation;
+}
+
+export function currentErrors(
+  log: readonly LogLine[],
+  status: ContainerStatus,
+  nowMs: number,
+): Errors | undefined {
+  const all = log.filter(({ text }) => isError(text));
+  const recent = all.slice(-2 * REPEATS);
+  const [first, last] = [all[0], all.at(-1)];
+  if (first === undefined || last === undefined) return undefined;
+  const agoMs = Math.max(0, nowMs - last.ms);
+  const gapMs = Math.max(...recent.map(({ ms }, index) => ms - (recent[index - 1]?.ms ?? ms)));
+  const wording = ({ text }: LogLine) => text.replace(/\w*\d\w*/g, '');
+  const isSeveral = all.length >= REPEATS || (first !== last && wording(first) === wording(last));
+  const isAtEnd = log.slice(-REPEATS).includes(last);
+  const isRepeating = isSeveral && agoMs < Math.min(RECENT_MS, 2 * gapMs + (isAtEnd ? 30_000 : 5000));
+  // Lines after the errors of a program's start mean that it has got over them. Later, they may belong to the failed request.
+  const isAfterStart = runMsOf(status, last.ms) > START_MS;
+  if (!isRepeating && last !== log.at(-1) && !(isSeveral && isAfterStart && isAtEnd)) return undefined;
+  const lines = recent.slice(-REPEATS).map(({ text }) => text);
+  const count =
+    all.length === 1
+      ? 'one error,'
+      : `${all.length} errors in ${humanDuration(Math.max(0, nowMs - first.ms))}, the last`;
+  const found = because(
+    'log',
+    isRepeating ? 'keeps logging errors' : 'has an error at the end of its log',
+    [
+      ...quote([...new Map(recent.map((line) => [wording(line), line.text])).values()]),
+      `${count} ${humanDuration(agoMs)} ago`,
+    ],
+    '',
+  );
+  return {
+    lines,
+    sinceMs: first.ms,
+    isRepeating,
+    found: agoMs < RECENT_MS ? found : { ...found, weight: 'note' },
+  };
 }
 
 /** Quotes the last lines. The last error is included even if a stack trace or a usage text follows it. */
@@ -115,15 +177,6 @@ export function whyLogged({ spec }: Pod, name: string, log: readonly string[]): 
   return whyForbidden(logged(/forbidden: User/));
 }
 
-/** A program that has been silent since an error may or may not have recovered, so this is only a note. */
-export function whySilent(pod: Pod, name: string, earlier: readonly string[]): Explanation | undefined {
-  const known = whyLogged(pod, name, earlier);
-  const evidence = known?.evidence ?? quote(errorsIn(earlier.slice(-1)));
-  if (evidence.length === 0) return undefined;
-  const next = known?.next ?? 'Check whether the program has recovered from this error.';
-  return { ...because('log', 'has an earlier error at the end of its log', evidence, next), weight: 'minor' };
-}
-
 /** Only names in the API's own syntax are taken from the log, because they become part of a command. */
 const FORBIDDEN = new RegExp(
   /User "(system:serviceaccount:[\w.:-]+)" cannot (\w+) resource "(\w[\w-]*)(?:\/(\w+))?"/.source +
@@ -142,7 +195,7 @@ function whyForbidden(line = ''): Explanation | undefined {
   const command = shellWords('kubelab', 'why', 'can-i', verb, type, ...flags, `--as=${user}`);
   return because(
     'forbidden',
-    `may not ${verb} ${type}${subresource ? `/${subresource}` : ''} with its service account ${user.split(':').at(-1)}`,
+    `is not allowed to ${verb} ${type}${subresource ? `/${subresource}` : ''} with its service account ${user.split(':').at(-1)}`,
     quote([line]),
     `\`${command}\` shows which RBAC rule is missing.`,
   );

@@ -2,8 +2,9 @@
 import type { APIService, CustomResourceDefinition, Namespace } from '@kubelab/api';
 import { getCondition, isConditionTrue } from '@kubelab/api/conditions';
 import { isTerminating } from '@kubelab/api/pods';
-import { admissionStep, gatherRejected, type Rejected } from './admission.ts';
-import { conversionStep, NO_CONVERSION } from './api-extension.ts';
+import { admissionStep, gatherRejected, isMissing, type Rejected } from './admission.ts';
+import { conversionStep } from './api-extension.ts';
+import { advise, change } from './changes.ts';
 import { deletionRules, whyAwaited } from './deletion.ts';
 import {
   because,
@@ -12,7 +13,6 @@ import {
   type Facts,
   healthy,
   nameOf,
-  patchIn,
   said,
   shellWords,
   through,
@@ -26,7 +26,10 @@ function troubleOf(namespace: Namespace, type: string): string | undefined {
   return condition?.status === 'True' ? (condition.message ?? '') : undefined;
 }
 
-export const namespaceRules: Rules<Namespace, Rejected & { definition: string | undefined }> = {
+export const namespaceRules: Rules<
+  Namespace,
+  Rejected & { definition: string | undefined; hasService: boolean }
+> = {
   needsController: true,
   async gather(namespace, look) {
     if (!isTerminating(namespace)) return {};
@@ -34,7 +37,7 @@ export const namespaceRules: Rules<Namespace, Rejected & { definition: string | 
     if (failure !== undefined)
       return {
         ...(await gatherRejected(failure, look)),
-        definition: await look.optional(unconvertible(failure, look)),
+        ...(await look.optional(unconvertible(failure, look))),
       };
     if (troubleOf(namespace, 'NamespaceDeletionDiscoveryFailure') === undefined)
       return { awaited: await leftIn(namespace, look) };
@@ -53,13 +56,12 @@ export const namespaceRules: Rules<Namespace, Rejected & { definition: string | 
     const stuck = `${title(facts)} is stuck in Terminating because`;
     const failure = troubleOf(namespace, 'NamespaceDeletionContentFailure');
     if (failure?.includes('conversion webhook') === true) {
-      const { definition = 'NAME' } = facts;
-      const command = patchIn(undefined, `crd/${definition}`, NO_CONVERSION);
+      const { definition = 'NAME', hasService = true } = facts;
       return because(
         'conversion',
         `${stuck} the conversion webhook of CustomResourceDefinition ${definition} is failing.`,
         evidence,
-        conversionStep(command),
+        conversionStep(definition, hasService),
       );
     }
     if (failure !== undefined) {
@@ -89,14 +91,20 @@ export const namespaceRules: Rules<Namespace, Rejected & { definition: string | 
   },
 };
 
-/** Returns the name of the CRD whose conversion webhook is mentioned in the message. */
-async function unconvertible(message: string, look: Lookup): Promise<string | undefined> {
+/** Finds the CRD whose conversion webhook is mentioned in the message. */
+async function unconvertible(message: string, look: Lookup) {
   const [, group, kind] = /conversion webhook for ([^/\s]+)\/\S+, Kind=(\w+)/.exec(message) ?? [];
   if (kind === undefined) return undefined;
   const found = (await look.list<CustomResourceDefinition>(DEFINITIONS)).find(
     ({ spec }) => spec.group === group && spec.names.kind === kind,
   );
-  return found && nameOf(found);
+  const service = found?.spec.conversion?.webhook?.clientConfig?.service;
+  return (
+    found && {
+      definition: nameOf(found),
+      hasService: service !== undefined && !(await isMissing(service, look)),
+    }
+  );
 }
 
 /**
@@ -138,12 +146,12 @@ function whySpecFinalizer(facts: Known<Namespace>): Explanation | undefined {
     '-f',
     '-',
   );
-  const command = `${shellWords('echo', JSON.stringify(body))} | ${replace}`;
+  const remove = change('remove-finalizer', `\`${shellWords('echo', JSON.stringify(body))} | ${replace}\``);
   const answer = `${title(facts)} is stuck in Terminating until the finalizer ${finalizer} is removed from its spec.`;
   return because(
     'finalizer',
     answer,
     [`spec.finalizers: ${all.join(', ')}`],
-    `Start the controller that owns this finalizer. As a last resort, \`${command}\` skips its cleanup, which can leave resources behind.`,
+    advise`Start the controller that owns this finalizer. As a last resort, remove it with ${remove}.`,
   );
 }

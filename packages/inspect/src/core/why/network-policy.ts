@@ -141,7 +141,7 @@ export async function checkPolicies(
         .flatMap((policy) => policy.spec.ingress ?? [])
         .some((rule) => ports.some((each) => each !== port && coversPort(rule, pod, each))),
     );
-    return isPartial ? { ...found, weight: 'minor' } : found;
+    return isPartial ? { ...found, weight: 'note' } : found;
   }
   const examined = 'its endpoints, and the ports that the policies allow; no request was sent';
   const unclear = (summary: string) =>

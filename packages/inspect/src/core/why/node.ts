@@ -1,6 +1,7 @@
 /** Explains why a node does not run pods. */
 import type { Lease, Node } from '@kubelab/api';
 import { getCondition, isNodeReady, lacksCniPlugin } from '@kubelab/api/conditions';
+import { advise, change } from './changes.ts';
 import { hasExpired, reviveStep, whyNoProxy } from './components.ts';
 import {
   because,
@@ -53,7 +54,7 @@ export const nodeRules: Rules<Node, { lease: Lease | undefined; noProxy: Explana
     const condition = whyUnderPressure(facts, node) ?? facts.noProxy;
     if (condition !== undefined) return condition;
     if (node.spec?.unschedulable === true) {
-      const next = `Uncordon it with ${kubectl(facts, 'uncordon', name)}.`;
+      const next = advise`Uncordon it with ${change('uncordon', kubectl(facts, 'uncordon', name))}.`;
       return because(
         'cordoned',
         `${title(facts)} is cordoned, so no new pods are scheduled on it.`,

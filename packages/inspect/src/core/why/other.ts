@@ -62,6 +62,18 @@ export function conditionsIn(value: unknown, depth = 0): Condition[] {
   });
 }
 
+function failedPhase({ status }: Other): unknown {
+  return ['phase', 'state']
+    .map((field) => status?.[field])
+    .find((value) => typeof value === 'string' && (FAILURE.test(value) || value === 'Pending'));
+}
+
+/** Whether the rules would find a problem in the object's own status. */
+export function hasBadStatus(object: Other): boolean {
+  const isStale = Number(object.status?.['observedGeneration']) < (object.metadata.generation ?? 0);
+  return isStale || failedPhase(object) !== undefined || conditionsIn(object.status).some(isBad);
+}
+
 export const otherRules: Rules<Other, { dependentCount: number }> = {
   async gather(object, look) {
     const dependents = await dependentsOf(object, look, 'likely');
@@ -81,9 +93,7 @@ export const otherRules: Rules<Other, { dependentCount: number }> = {
     const warnings = currentWarnings(facts).filter(
       (event) => !(timeOf(event) <= Date.parse(ready?.lastTransitionTime ?? '')),
     );
-    const phase = ['phase', 'state']
-      .map((field) => status?.[field])
-      .find((value) => typeof value === 'string' && (FAILURE.test(value) || value === 'Pending'));
+    const phase = failedPhase(facts.object);
     const evidence = [
       ...bad.slice(0, EVIDENCE_MAX).map(conditionText),
       typeof phase === 'string' ? `status: ${phase}` : undefined,

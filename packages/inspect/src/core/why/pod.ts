@@ -1,12 +1,13 @@
 /** Explains why a pod is not running, is stuck in Terminating, or no longer exists. */
-import type { NetworkPolicy, Node, Pod, PodTemplateSpec } from '@kubelab/api';
+import type { ContainerStatus, NetworkPolicy, Node, Pod, PodTemplateSpec } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { getCondition, isNodeReady } from '@kubelab/api/conditions';
 import { controllerOf } from '@kubelab/api/owners';
 import { isMemberPod, isPodReady, isPodTerminal, isTerminating } from '@kubelab/api/pods';
+import { advise, change } from './changes.ts';
 import { withCniPlugin } from './cni-plugin.ts';
 import { memberOf, reviveStep } from './components.ts';
-import { whyContainer, whyEnded } from './container.ts';
+import { gatherSimilar, whyContainer, whyEnded } from './container.ts';
 import { deletionRules } from './deletion.ts';
 import { whyEvicted } from './eviction.ts';
 import {
@@ -21,7 +22,9 @@ import {
   isProblem,
   kubectl,
   said,
+  some,
   through,
+  timeOf,
   title,
   wait,
 } from './facts.ts';
@@ -35,8 +38,9 @@ import {
 } from './kinds.ts';
 import { restrictionOf } from './network-policy.ts';
 import { whyNotReady } from './node.ts';
-import { isFlapping, lossWarning, RECENT_MS, statusesOf } from './pods.ts';
+import { isFlapping, lossWarning, RECENT_MS, runMsOf, START_MS, statusesOf } from './pods.ts';
 import { gatherPrograms, type Programs, withPrograms } from './program.ts';
+import { gatherRecentChanges, type RecentChanges, withRecentChanges } from './recent-changes.ts';
 import { type Known, type Lookup, type Rules, subjectOf } from './rules.ts';
 import { gatherUnscheduled, type Unscheduled, whyUnscheduled } from './scheduling.ts';
 
@@ -54,6 +58,8 @@ interface Related extends Unscheduled, Programs {
   owner: Owner | undefined;
   /** True if the node could not be read, in which case it may still exist. */
   isNodeUnread: boolean;
+  recent: RecentChanges | undefined;
+  similar: Awaited<ReturnType<typeof gatherSimilar>>;
   policies: readonly NetworkPolicy[] | undefined;
 }
 
@@ -67,8 +73,23 @@ export const podRules: Rules<Pod, Related> = {
     const read = await look.optional(look.cluster.get<Node>(NODES, nodeName).then((node) => ({ node })));
     const policies = await look.optional(look.list<NetworkPolicy>(NETWORK_POLICIES));
     const canAsk = read?.node !== undefined && isNodeReady(read.node) && pod.status?.phase !== 'Succeeded';
-    const inner = deletion ?? (canAsk ? await gatherPrograms(pod, look) : undefined);
-    return { ...inner, ...read, owner, policies, isNodeUnread: read === undefined };
+    const programs = deletion === undefined && canAsk ? await gatherPrograms(pod, look) : undefined;
+    const errorsMs = programs?.programs.flatMap(({ errors }) => errors?.sinceMs ?? []) ?? [];
+    const isFailing =
+      !isPodReady(pod) || errorsMs.length > 0 || statusesOf(pod).some((each) => isFlapping(each, look.nowMs));
+    const recent =
+      programs && isFailing ? await look.optional(gatherRecentChanges(pod, errorsMs, look)) : undefined;
+    const similar = isPodReady(pod) ? new Map() : await gatherSimilar(pod, look);
+    return {
+      ...deletion,
+      ...programs,
+      ...read,
+      recent,
+      similar,
+      owner,
+      policies,
+      isNodeUnread: read === undefined,
+    };
   },
   explain(facts, awaited) {
     if (isTerminating(facts.object)) return whyTerminating(facts, awaited);
@@ -79,10 +100,14 @@ export const podRules: Rules<Pod, Related> = {
     const found = facts.object.spec.hostNetwork === true ? own : withCniPlugin(facts.node, own);
     const owner = controllerOf(facts.object);
     if (!isProblem(found) || ['starting', 'node'].includes(found.cause) || found.weight || !isOutdated(facts))
-      return found;
+      return withRecentChanges(found, facts.recent);
     const answer = `${title(facts)} was created from an older template, and ${owner?.kind} ${owner?.name} does not replace it by itself.`;
-    const remove = kubectl(facts, 'delete', 'pod', facts.subject.name);
-    const next = `Delete it with ${remove}. Its replacement uses the current template.${lossWarning(facts.object)}`;
+    const remove = change(
+      'replace-pod',
+      kubectl(facts, 'delete', 'pod', facts.subject.name),
+      lossWarning(facts.object),
+    );
+    const next = advise`Delete it with ${remove}. Its replacement uses the current template.`;
     return because('outdated', answer, [found.answer, ...found.evidence], next);
   },
 };
@@ -191,7 +216,8 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
     unready.find(({ cause }) => cause !== 'completed');
   if (worst !== undefined) return worst;
   if (!isPodReady(pod) && unready.length === 0) return whyNotReadyYet(facts);
-  const notes: Explanation[] = [];
+  if (unready.length > 0) return whyUnfinished(facts, all);
+  const notes = repeatedWarnings(facts, all);
   for (const status of all) {
     const end = status.lastState?.terminated;
     const agoMs = facts.nowMs - Date.parse(end?.finishedAt ?? '');
@@ -217,13 +243,59 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
     const next = `Resize it to values that avoid this error, or recreate the pod with the new resources.${lossWarning(pod)}`;
     return because('resize', `The resize of ${title(facts)} has failed.`, [conditionText(applying)], next);
   }
-  const state =
-    unready.length === 0 ? 'is running and ready' : 'is running, and some of its containers have completed';
   const clear = healthy(
-    `${title(facts)} ${state}.`,
-    "its containers, restarts and conditions, its node's Ready condition, and which NetworkPolicies select it; no request was sent",
+    `${title(facts)} is running and ready.`,
+    "its containers, restarts, conditions and events, its node's Ready condition, and which NetworkPolicies select it; no request was sent",
   );
   return { ...clear, notes };
+}
+
+/** Explains a pod in which some containers have completed. It stays NotReady, and a Job does not count it as finished. */
+function whyUnfinished(facts: Known<Pod>, all: readonly ContainerStatus[]): Explanation {
+  const own = facts.object.status?.containerStatuses ?? all;
+  const [done, running] = [
+    own.filter(({ state }) => state?.terminated),
+    own.filter(({ state }) => state?.running),
+  ];
+  if (running.length === 0) return whyNotReadyYet(facts);
+  const names = (statuses: readonly ContainerStatus[]) => some(statuses.map(({ name }) => name));
+  const endMs = Math.max(...done.map(({ state }) => Date.parse(state?.terminated?.finishedAt ?? '')));
+  const found = because(
+    'sidecar',
+    `${title(facts)} is neither ready nor complete: ` +
+      `container ${names(done)} has completed, but container ${names(running)} is still running.`,
+    [`completed ${humanDuration(Math.max(0, facts.nowMs - endMs || 0))} ago`],
+    `If ${names(running)} only assists the other, move it to \`initContainers\` with \`restartPolicy: Always\`, ` +
+      `so that the kubelet stops it. Otherwise, check why ${names(done)} exits first.`,
+  );
+  return facts.nowMs - endMs < START_MS / 4 ? { ...found, weight: 'pending' } : found;
+}
+
+/** The kubelet writes a repeated event at most every five minutes after the first 25 times. */
+const EVENT_AGE_MS = { usual: 2 * 60_000, throttled: 6 * 60_000 };
+
+/** Returns the Warning events that a ready pod keeps getting. Those of its start are over. */
+function repeatedWarnings(facts: Known<Pod>, all: readonly ContainerStatus[]): Explanation[] {
+  const readyMs =
+    Date.parse(getCondition(facts.object.status?.conditions, 'Ready')?.lastTransitionTime ?? '') || 0;
+  const current = facts.events.find((event) => {
+    const { type, count = event.series?.count ?? 1, firstTimestamp = '' } = event;
+    const isRecent = facts.nowMs - timeOf(event) < EVENT_AGE_MS[count < 20 ? 'usual' : 'throttled'];
+    // A failing readiness probe changes the Ready condition, but begins after the start.
+    const beganLater =
+      event.reason === 'Unhealthy' &&
+      all.every((each) => !(runMsOf(each, Date.parse(firstTimestamp)) < START_MS));
+    return type === 'Warning' && count > 1 && isRecent && (timeOf(event) > readyMs + 1000 || beganLater);
+  });
+  if (current === undefined) return [];
+  const isProbe = current.reason === 'Unhealthy';
+  const found = because(
+    isProbe ? 'probe' : 'warning',
+    `${title(facts)} is ready, but keeps ${isProbe ? 'failing a probe' : 'getting a Warning event'}.`,
+    [eventText(current)],
+    isProbe ? "Check the probe's settings and the container's log." : 'Fix the error in the event.',
+  );
+  return [{ ...found, weight: 'warning' }];
 }
 
 function whyNotReadyYet(facts: Known<Pod>): Explanation {

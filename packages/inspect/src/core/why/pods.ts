@@ -68,6 +68,11 @@ export function lastRestarted(pods: readonly Pod[]): string | undefined {
   return pods.filter((pod) => timeOf(pod) > 0).toSorted((a, b) => timeOf(b) - timeOf(a))[0]?.metadata.name;
 }
 
+/** Returns a key that is the same for the pods of one revision of a workload. */
+export function templateOf(pod: Pod): string {
+  return `${controllerOf(pod)?.uid ?? pod.metadata.uid} ${pod.metadata.labels?.['controller-revision-hash']}`;
+}
+
 /** Returns the pod that stands for its healthy replicas. The oldest one has had the most time to start. */
 export function oldest(pods: readonly Pod[]): Pod | undefined {
   return pods.toSorted((a, b) => newestFirst(b, a))[0];

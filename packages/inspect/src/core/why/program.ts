@@ -1,15 +1,24 @@
 /** Examines the programs in a pod: their logs, sockets, CPU use and the addresses that they call. */
-import type { ContainerStatus, Pod } from '@kubelab/api';
-import { builtInContainer } from '@kubelab/api/pods';
+import type { ContainerStatus, Pod, Service } from '@kubelab/api';
+import { builtInContainer, isMemberPod, isPodReady } from '@kubelab/api/pods';
 import { cpuMillis } from '@kubelab/api/quantity';
 import type { ListeningSocket } from '../path/sockets.ts';
 import { type Call, checkAddresses } from './addresses.ts';
 import { CAUSES } from './causes.ts';
-import { because, type Explanation, type Facts, type Finding, kubectl, through } from './facts.ts';
-import { POD_METRICS } from './kinds.ts';
-import { errorsIn, quote, readLog, whyLogged, whySilent } from './logs.ts';
-import { isFlapping, runMsOf, START_MS, statusesOf } from './pods.ts';
-import type { Known, Lookup } from './rules.ts';
+import {
+  because,
+  type Explanation,
+  type Facts,
+  type Finding,
+  isWarning,
+  kubectlIn,
+  type Subject,
+  through,
+} from './facts.ts';
+import { POD_METRICS, PODS, SERVICES } from './kinds.ts';
+import { currentErrors, type Errors, quote, readLog, whyLogged } from './logs.ts';
+import { isFlapping, oldest, runMsOf, selecting, START_MS, statusesOf } from './pods.ts';
+import { type Known, type Lookup, subjectOf } from './rules.ts';
 
 interface Program {
   readonly name: string;
@@ -17,6 +26,9 @@ interface Program {
   readonly calls: readonly Call[];
   /** What is wrong with it. Each answer is a clause about the container. */
   readonly clues: readonly Explanation[];
+  readonly errors: Errors | undefined;
+  /** The errors of a server that it calls, if it has errors itself. */
+  readonly server: Explanation | undefined;
 }
 
 export interface Programs {
@@ -25,10 +37,10 @@ export interface Programs {
   sockets: readonly ListeningSocket[] | undefined;
 }
 
-const REPEATED_ERRORS = 3;
+const SERVERS_MAX = 5;
 
 export async function gatherPrograms(pod: Pod, look: Lookup): Promise<Programs & Pick<Facts, 'awaited'>> {
-  const programs = [];
+  const programs: Program[] = [];
   const failing = [];
   for (const container of [...(pod.spec.initContainers ?? []), ...pod.spec.containers]) {
     const { name } = container;
@@ -37,23 +49,31 @@ export async function gatherPrograms(pod: Pod, look: Lookup): Promise<Programs &
     const isDone = running === undefined && (terminated === undefined || status?.ready === true);
     if (status === undefined || isDone || name === builtInContainer(pod)) continue;
     const hasFailed = running === undefined || isFlapping(status, look.nowMs);
-    const { log, earlier } = await readLog(pod, status, hasFailed, look);
-    // A ready program has got over an error if it has since logged something else.
-    const current = status.ready && !hasFailed ? log.slice(-REPEATED_ERRORS) : log;
-    const addresses = await look.optional(checkAddresses(pod, container, current, look));
-    const logged = whyLogged(pod, name, current);
-    const isRepeated = hasFailed || !status.ready || errorsIn(log).length > 1;
+    const lines = await readLog(pod, status, hasFailed, look);
+    const log = lines.map(({ text }) => text);
+    const isWorking = status.ready && !hasFailed;
+    const errors = isWorking ? currentErrors(lines, status, look.nowMs) : undefined;
+    const isCurrent = errors !== undefined && isWarning(errors.found);
+    const addresses = await look.optional(
+      checkAddresses(pod, container, isCurrent ? errors.lines : isWorking ? [] : log, look),
+    );
+    const logged = whyLogged(pod, name, isWorking ? (errors?.lines ?? []) : log);
+    // A program that has been silent since an error may or may not have recovered.
+    const weight = errors === undefined || errors.isRepeating ? undefined : isCurrent ? 'warning' : 'note';
     const clues = [
-      logged && { ...logged, weight: isRepeated ? undefined : ('minor' as const) },
-      log.length === 0 ? whySilent(pod, name, earlier) : undefined,
+      logged ? ({ ...logged, weight } as const) : errors && { ...errors.found, next: readStep(pod, name) },
       ...(addresses?.wrong ?? []),
       await whyThrottled(pod, status, look),
     ];
+    const { calls = [], failing: named = [] } = addresses ?? {};
+    const called = isCurrent ? calls.flatMap(({ service, isGuess }) => (isGuess ? [] : (service ?? []))) : [];
     programs.push({
       name,
       log,
-      calls: addresses?.calls ?? [],
+      calls,
       clues: clues.filter((clue) => clue !== undefined),
+      errors,
+      server: await look.optional(serverErrors(pod, [...named, ...called], look)),
     });
     failing.push(...(addresses?.failing ?? []));
   }
@@ -63,6 +83,37 @@ export async function gatherPrograms(pod: Pod, look: Lookup): Promise<Programs &
     sockets: isProbed ? await look.sockets(pod) : undefined,
     awaited: await look.firstProblem(failing),
   };
+}
+
+function readStep({ metadata }: Pod, container: string): string {
+  return `Read ${kubectlIn(metadata.namespace, 'logs', metadata.name, '-c', container)}.`;
+}
+
+/** Finds a pod behind one of the client's Services that logs errors too. */
+async function serverErrors(
+  client: Pod,
+  services: readonly Subject[],
+  look: Lookup,
+): Promise<Explanation | undefined> {
+  for (const { namespace, name } of services.slice(0, SERVERS_MAX)) {
+    const { selector } = (await look.in(namespace).get<Service>(SERVICES, name))?.spec ?? {};
+    const pods = selector
+      ? await look.in(namespace).list<Pod>(PODS, selecting({ matchLabels: selector }))
+      : [];
+    const pod = oldest(pods.filter((each) => isPodReady(each) && !isMemberPod(each)));
+    if (pod === undefined) continue;
+    for (const status of statusesOf(pod).filter(
+      (each) => each.state?.running && each.name !== builtInContainer(pod),
+    )) {
+      const { found } = currentErrors(await readLog(pod, status, false, look), status, look.nowMs) ?? {};
+      if (found === undefined || !isWarning(found)) continue;
+      const answer =
+        `Container ${status.name} of pod ${pod.metadata.name} ${found.answer}. ` +
+        `Pod ${client.metadata.name}, which has errors too, calls it through Service ${name}.`;
+      return { ...found, answer, next: readStep(pod, status.name), culprit: subjectOf(PODS, pod) };
+    }
+  }
+  return undefined;
 }
 
 interface PodMetrics {
@@ -83,13 +134,13 @@ export async function whyThrottled(
   const found = because('cpu', `is throttled at its CPU limit of ${limit}`, [`CPU use: ${used}m`], next);
   // Batch work and a program that is starting are expected to use all the CPU that they get.
   const isExpected = pod.spec.restartPolicy !== 'Always' || runMsOf(status, look.nowMs) < START_MS;
-  return isExpected ? { ...found, weight: 'minor' } : found;
+  return isExpected ? { ...found, weight: 'note' } : found;
 }
 
 /** Refines what the pod's status shows. `service` is the problem of a Service that errors in a log mention. */
 export function withPrograms(facts: Known<Pod, Programs>, found: Finding, service?: Explanation): Finding {
   const { programs = [], subject } = facts;
-  const isCertain = ({ weight }: Explanation) => weight === undefined;
+  const isCertain = (clue: Explanation) => clue.weight === undefined && !isWarning(clue);
   // In a cycle of dependencies, the last Service cannot tell why it has no endpoints.
   const upstream = service?.cause === 'controller' ? undefined : service;
   const calls = `Pod ${subject.name} cannot reach Service ${facts.awaited?.subject.name}.`;
@@ -97,7 +148,10 @@ export function withPrograms(facts: Known<Pod, Programs>, found: Finding, servic
     const program = programs.find(({ name }) => name === found.container);
     if (program === undefined || !CAUSES[found.cause].isSymptom) return found;
     const clue = program.clues.find(isCertain);
-    const evidence = [...new Set([...found.evidence, ...quote(program.log), ...(clue?.evidence ?? [])])];
+    const server = program.server === undefined ? [] : [program.server.answer, ...program.server.evidence];
+    const evidence = [
+      ...new Set([...found.evidence, ...quote(program.log), ...(clue?.evidence ?? []), ...server]),
+    ];
     // Scripts rely on the cause, so a clue only replaces one that reports no failure.
     const cause = found.cause === 'starting' ? clue?.cause : found.cause;
     if (clue !== undefined)
@@ -106,18 +160,10 @@ export function withPrograms(facts: Known<Pod, Programs>, found: Finding, servic
       ? { ...found, evidence }
       : through(calls, upstream, found.answer, ...evidence);
   }
-  const all = programs.flatMap(({ name, log, clues }) => {
-    const errors = errorsIn(log.slice(-2 * REPEATED_ERRORS));
-    const read = `Read ${kubectl(facts, 'logs', subject.name, '-c', name)}.`;
-    const noisy = {
-      ...because('log', 'keeps logging errors', quote(errors.slice(-1)), read),
-      weight: 'minor' as const,
-    };
-    return [...clues, ...(errors.length < REPEATED_ERRORS ? [] : [noisy])].map((clue) => ({
-      ...clue,
-      answer: `Container ${name} of pod ${subject.name} ${clue.answer}.`,
-    }));
-  });
+  const all = programs.flatMap(({ name, clues, server }) => [
+    ...(server === undefined ? [] : [server]),
+    ...clues.map((clue) => ({ ...clue, answer: `Container ${name} of pod ${subject.name} ${clue.answer}.` })),
+  ]);
   return (
     all.find(isCertain) ??
     (upstream && through(calls, upstream)) ?? { ...found, notes: [...(found.notes ?? []), ...all] }

@@ -7,6 +7,7 @@ import { getCondition } from '@kubelab/api/conditions';
 import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
 import { isPodActive, isTerminating } from '@kubelab/api/pods';
 import { gatherRejected, type Rejected, whyRejected } from './admission.ts';
+import { advise, change } from './changes.ts';
 import {
   address,
   type AnyObject,
@@ -89,8 +90,13 @@ export const rolloutRules: Rules<Workload, Related> = {
     const progressing = getCondition(workload.status?.conditions, 'Progressing');
     const deadline = progressing?.status === 'False' ? conditionText(progressing) : undefined;
     if (paused === true && updated < Math.max(wanted, present)) {
-      const next = `Resume it with ${kubectl(facts, 'rollout', 'resume', address(facts))}.`;
-      return because('paused', `The rollout of ${title(facts)} is paused.`, [counts], next);
+      const resume = change('resume-rollout', kubectl(facts, 'rollout', 'resume', address(facts)));
+      // A rollout is often paused because its new pods fail.
+      const next =
+        awaited === undefined
+          ? advise`If the new template is complete, resume it with ${resume}.`
+          : advise`Solve its pod's problem before you resume it. ${awaited}`;
+      return because('paused', `The rollout of ${title(facts)} is paused.`, [counts, awaited?.answer], next);
     }
     if (awaited !== undefined && facts.awaited?.subject.kind !== 'Pod')
       return through(
@@ -213,7 +219,7 @@ function whyNoNodes(facts: Known<Workload, Related>, counts: string): Explanatio
       'no-nodes',
       `${without} no node matches its nodeSelector or node affinity.`,
       [counts],
-      selectorStep(spec, nodes[0]?.metadata.name),
+      selectorStep(spec, nodes),
     );
   const taints = new Set(
     selected.flatMap((node) => node.spec?.taints ?? []).map(({ key, effect }) => `${key}:${effect}`),
@@ -240,7 +246,7 @@ function whyOldPodsStay(facts: Known<Workload, Related>, counts: string): Explan
   const answer = `The update strategy of ${title(facts)} does not replace its old pods.`;
   if (partition > 0) {
     const command = patch(facts, { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } });
-    const next = `To update all pods, lower \`partition\` with ${command}.`;
+    const next = advise`To update all pods, lower \`partition\` with ${change('lower-partition', command)}.`;
     return because('strategy', answer, [counts, `partition: ${partition}`], next);
   }
   if (spec.updateStrategy?.type !== 'OnDelete') return undefined;
@@ -249,11 +255,11 @@ function whyOldPodsStay(facts: Known<Workload, Related>, counts: string): Explan
       ? ['pod-template-generation', metadata.annotations?.['deprecated.daemonset.template.generation']]
       : ['controller-revision-hash', status.updateRevision];
   const old = facts.active?.find((pod) => pod.metadata.labels?.[label] !== current);
-  const first = old === undefined ? '' : `, starting with ${kubectl(facts, 'delete', 'pod', nameOf(old))}`;
+  const first = old && change('replace-pod', kubectl(facts, 'delete', 'pod', nameOf(old)), lossWarning(old));
   return because(
     'strategy',
     answer,
     [counts, 'updateStrategy: OnDelete'],
-    `Delete the old pods${first}.${lossWarning(old)}`,
+    advise`Delete the old pods one at a time${first && ', starting with '}${first}.`,
   );
 }

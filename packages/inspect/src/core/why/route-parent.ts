@@ -1,5 +1,6 @@
 /** Explains why a route is not attached to a Gateway, or why the listeners that it is attached to do not work. */
 import type { Condition } from '../objects.ts';
+import { advise, change } from './changes.ts';
 import {
   because,
   conditionText,
@@ -90,15 +91,16 @@ async function whyNoParent(
 ): Promise<Explanation> {
   const { namespace, name } = parentOf(route, reference);
   const all = await look.cluster.list(kind);
-  const elsewhere = all.find((one) => nameOf(one) === name)?.metadata.namespace;
+  const namesakes = all.filter((one) => nameOf(one) === name);
+  const elsewhere = namesakes.length === 1 ? namesakes[0]?.metadata.namespace : undefined;
   return because(
     'parent',
     `${look.subject.kind} ${nameOf(route)} refers to ${kind.kind} ${namespace}/${name}, which does not exist.`,
     [`${kind.resource}: ${some(all.map((one) => `${one.metadata.namespace}/${nameOf(one)}`)) || 'none'}`],
     elsewhere === undefined
       ? `Create the ${kind.kind}, or correct \`parentRefs\`.`
-      : `If you mean the one in namespace ${elsewhere}, ` +
-          `set that namespace with ${changeParent(look.subject, route, reference, { ...reference, namespace: elsewhere })}.`,
+      : advise`If you mean the one in namespace ${elsewhere}, set that namespace with
+          ${change('set-parent-namespace', changeParent(look.subject, route, reference, { ...reference, namespace: elsewhere }))}.`,
   );
 }
 
@@ -115,7 +117,11 @@ function whyNotAccepted(attachment: Attachment, rejected: Condition): Explanatio
     const wanted = [sectionName && `named ${sectionName}`, port && `on port ${port}`]
       .filter(Boolean)
       .join(' ');
-    const next = `Correct \`parentRefs\`, or attach the route to all listeners with ${changeParent(routeKind, route, reference, whole)}.`;
+    const attach = change('attach-to-listener', changeParent(routeKind, route, reference, whole));
+    const next =
+      listeners.length === 1
+        ? advise`Add that listener, or attach the route to the only one with ${attach}.`
+        : 'Name one of these listeners in `parentRefs`, or add the listener.';
     return because(
       'listener',
       `${name} asks for a listener ${wanted}, but ${parentName} has none.`,
@@ -131,13 +137,19 @@ function whyNotAccepted(attachment: Attachment, rejected: Condition): Explanatio
     return because('listener', answer, evidence, next);
   }
   const hosts = [...new Set(fitting.flatMap(({ hostname }) => hostname ?? []))];
+  const rename = change(
+    'set-hostname',
+    patchIn(route.metadata.namespace, targetOf(routeKind, route), { spec: { hostnames: hosts } }),
+  );
   if (rejected.reason === 'NoMatchingListenerHostname')
     return because(
       'hostname',
       `${name} is for ${some(route.spec.hostnames ?? [])}, but ${parentName} accepts it only for ${some(hosts)}.`,
       evidence,
-      `Change the listener's \`hostname\`, or the route's \`hostnames\`, for example with ` +
-        `${patchIn(route.metadata.namespace, targetOf(routeKind, route), { spec: { hostnames: hosts.slice(0, 1) } })}.`,
+      [hosts, route.spec.hostnames, route.spec.parentRefs].every((list) => list?.length === 1)
+        ? advise`If clients use the listener's name, set it in the route with ${rename}.
+          Otherwise, change the listener's \`hostname\`.`
+        : "Put the name that clients use into both the listener's `hostname` and the route's `hostnames`.",
     );
   return because(
     'condition',
@@ -159,15 +171,19 @@ function whyNamespaceRejected(
     `accepts ${routeKind.kind} ${nameOf(route)} from namespace ${namespace}.`;
   if (from === 'Selector') {
     const labels = Object.entries(selector?.matchLabels ?? {}).map(([key, value]) => `${key}=${value}`);
-    const example =
-      labels.length === 0
-        ? ''
-        : `, for example with ${kubectlIn(undefined, 'label', 'namespace', namespace, ...labels)}`;
+    const label = change('label-namespace', kubectlIn(undefined, 'label', 'namespace', namespace, ...labels));
+    // The API server sets this label to the namespace's name.
+    const next =
+      labels.length === 0 ||
+      selector?.matchExpressions ||
+      selector?.matchLabels?.['kubernetes.io/metadata.name']
+        ? "Move the route to a namespace that matches, or extend the listener's selector."
+        : advise`Give the namespace labels that match, for example with ${label}.`;
     return because(
       'listener',
       `${rejects} Listener ${listener.name} selects namespaces by their labels.`,
       [...evidence, `selector: ${JSON.stringify(selector ?? null)}`],
-      `Give the namespace labels that match${example}.`,
+      next,
     );
   }
   const values = [parent.metadata.namespace, namespace];
@@ -177,11 +193,12 @@ function whyNamespaceRejected(
     namespaces: { from: 'Selector', selector: { matchExpressions } },
   };
   const path = `/spec/listeners/${parent.spec.listeners.indexOf(listener)}/allowedRoutes`;
+  const allow = change('allow-route-namespace', setField(parentKind, parent, 'add', path, allowed));
   return because(
     'listener',
     `${rejects} Listener ${listener.name} allows only routes in ${parent.metadata.namespace}.`,
     evidence,
-    `Move the route, or allow its namespace too with ${setField(parentKind, parent, 'add', path, allowed)}.`,
+    advise`Move the route, or allow its namespace too with ${allow}.`,
   );
 }
 
@@ -203,8 +220,8 @@ function changeParent(kind: Kind, route: Route, old: Reference, reference: Refer
 }
 
 function setField(kind: Kind, object: Route | Gateway, op: string, path: string, value: object): string {
-  const change = JSON.stringify([{ op, path, value }]);
-  return kubectlIn(object.metadata.namespace, 'patch', targetOf(kind, object), '--type=json', '-p', change);
+  const patch = JSON.stringify([{ op, path, value }]);
+  return kubectlIn(object.metadata.namespace, 'patch', targetOf(kind, object), '--type=json', '-p', patch);
 }
 
 function targetOf({ resource }: Kind, object: Route | Gateway): string {

@@ -19,6 +19,10 @@ export interface Lookup {
   in(namespace: string | undefined): Lookup;
   get<T>(kind: Kind, name: string): Promise<T | undefined>;
   list<T = AnyObject>(kind: Kind, query?: Record<string, string>): Promise<T[]>;
+  /** Lists objects of which only the metadata is needed. */
+  metadata(kind: Kind): Promise<AnyObject[]>;
+  /** Returns the name of an existing object of which `name` may be a misspelling. */
+  similar(kind: Kind, name: string | undefined): Promise<string | undefined>;
   /** False if only objects can be read, as in a recording. `text` and `sockets` then return undefined. */
   readonly isLive: boolean;
   /** Reads an API path as text. `what` names it in an error, and `node` is the node whose kubelet answers. */

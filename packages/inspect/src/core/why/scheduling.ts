@@ -4,9 +4,10 @@ import { getCondition, isNodeReady, lacksCniPlugin } from '@kubelab/api/conditio
 import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
 import { controllerOf } from '@kubelab/api/owners';
-import { isPodReady, isTerminating } from '@kubelab/api/pods';
+import { isPodReady, isPodTerminal, isTerminating } from '@kubelab/api/pods';
 import { compareQuantities } from '@kubelab/api/quantity';
 import { untolerated } from '@kubelab/api/tolerations';
+import { advise, change, type Steps } from './changes.ts';
 import { whyDown } from './components.ts';
 import {
   type AnyObject,
@@ -14,9 +15,11 @@ import {
   type Explanation,
   type Facts,
   kubectlIn,
+  nameOf,
   patch,
   patchIn,
   said,
+  some,
   through,
   title,
   wait,
@@ -31,6 +34,8 @@ import { blocksScheduling } from './storage.ts';
 export interface Unscheduled {
   nodes: readonly Node[] | undefined;
   noScheduler: Explanation | undefined;
+  /** The scheduled pods that the pod must not share a node or zone with. */
+  avoided: readonly Pod[];
   /** The Deployment that is rolling out the pod, and that Deployment's running pods from earlier templates. */
   rollout:
     | { readonly deployment: Deployment; readonly oldPods: readonly Pod[]; readonly isMakingRoom: boolean }
@@ -45,12 +50,30 @@ export async function gatherUnscheduled(
   const claims = await Promise.all(claimsOf(pod).map((name) => look.optional(look.about(CLAIMS, name))));
   const isDefault = pod.spec.schedulerName === 'default-scheduler';
   const effect = `pod ${pod.metadata.name} stays Pending`;
+  const isAvoiding = getCondition(pod.status?.conditions, 'PodScheduled')?.message?.includes('anti-affinity');
+  const others = isAvoiding ? ((await look.optional(look.cluster.list<Pod>(PODS))) ?? []) : [];
   return {
+    avoided: others.filter(
+      (other) => other.spec.nodeName && !isPodTerminal(other) && separatingKeys(pod, other).length > 0,
+    ),
     noScheduler: isDefault ? await look.optional(whyDown('scheduler', effect, look)) : undefined,
     awaited: claims.find((claim) => claim !== undefined && blocksScheduling(claim)),
     nodes: await look.optional(look.cluster.list<Node>(NODES)),
     rollout: owner && (await look.optional(rolloutOf(owner, look))),
   };
+}
+
+/** Returns the topology keys of the anti-affinity terms between two pods. A `namespaceSelector` is taken to match. */
+function separatingKeys(first: Pod, second: Pod): string[] {
+  const keysOf = ({ spec, metadata }: Pod, { metadata: { namespace = '', labels } }: Pod) =>
+    (spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [])
+      .filter(
+        ({ namespaceSelector, namespaces = [metadata.namespace] }) =>
+          namespaceSelector ?? namespaces.includes(namespace),
+      )
+      .filter(({ labelSelector }) => labelSelectorMatcher(labelSelector).matches(labels))
+      .map(({ topologyKey }) => topologyKey);
+  return [...keysOf(first, second), ...keysOf(second, first)];
 }
 
 async function rolloutOf(set: AnyObject, look: Lookup): Promise<Unscheduled['rollout']> {
@@ -74,12 +97,17 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
   const { object: pod, awaited } = facts;
   const gates = (pod.spec.schedulingGates ?? []).map(({ name }) => name);
   if (gates.length > 0) {
-    const next = `Wait for the controller that added them, or remove them with ${patch(facts, { spec: { schedulingGates: null } })}.`;
+    const remove = change('remove-gates', patch(facts, { spec: { schedulingGates: null } }));
+    // A workload's next pod would have the gates again.
+    const steps =
+      controllerOf(pod) === undefined
+        ? advise`Check the controller that should remove them. If there is none, remove them with ${remove}.`
+        : advise`Check the controller that should remove them. If there is none, remove them from the workload's template.`;
     return because(
       'gate',
       `${title(facts)} is blocked by its scheduling gates.`,
       [`gates: ${gates.join(', ')}`],
-      { next, whenOverdue: next },
+      { ...steps, whenOverdue: steps.next },
     );
   }
   const scheduled = getCondition(pod.status?.conditions, 'PodScheduled');
@@ -164,7 +192,12 @@ function demands(facts: Known<Pod, Unscheduled>, reasons: string): (string | und
       ? undefined
       : `${resource}: its containers request ${requests}, and the largest node has ${most} for all pods`;
   });
-  return [...closed.slice(0, STEPS_MAX), ...lacking];
+  const avoided = (facts.avoided ?? []).map((other) => `${nameOf(other)} on ${other.spec.nodeName}`);
+  return [
+    ...closed.slice(0, STEPS_MAX),
+    ...lacking,
+    avoided[0] && `anti-affinity keeps it away from: ${some(avoided)}`,
+  ];
 }
 
 /**
@@ -186,25 +219,40 @@ function whyOldPodsBlock(
   const hostPorts = (one: Pod) =>
     containers(one).flatMap(({ ports = [] }) => ports.flatMap(({ hostPort }) => hostPort || []));
   const requests = (one: Pod) => JSON.stringify(containers(one).map(({ resources }) => resources?.requests));
-  const repels = (one: Pod, other: Pod) =>
-    (one.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).some(
-      ({ labelSelector }) => labelSelectorMatcher(labelSelector).matches(other.metadata.labels),
-    );
   const isInTheWay = (old: Pod) =>
-    (reasons.includes('anti-affinity') && (repels(pod, old) || repels(old, pod))) ||
+    (reasons.includes('anti-affinity') && separatingKeys(pod, old).length > 0) ||
     (reasons.includes('free ports') && hostPorts(old).some((port) => hostPorts(pod).includes(port))) ||
     (/Insufficient|Too many pods/.test(reasons) && requests(old) === requests(pod));
+  const oldUids = new Set(rollout.oldPods.map((old) => old.metadata.uid));
+  const keepsOff = (other: Pod, node: Node) => {
+    const { labels } = facts.nodes?.find((each) => nameOf(each) === other.spec.nodeName)?.metadata ?? {};
+    return separatingKeys(pod, other).some((key) => labels?.[key] === node.metadata.labels?.[key]);
+  };
+  // Removing an old pod only helps if nothing else keeps the new one off that node.
   const canUse = ({ spec: { nodeName } }: Pod) =>
-    candidates(facts).some((node) => node.metadata.name === nodeName && node.spec?.unschedulable !== true);
-  if (allowed > 0 || !rollout.oldPods.some((old) => canUse(old) && isInTheWay(old))) return undefined;
-  const change = { spec: { strategy: { rollingUpdate: { maxUnavailable: 1 } } } };
-  const command = patchIn(facts.subject.namespace, `deployment/${metadata.name}`, change);
+    candidates(facts).some(
+      (node) =>
+        nameOf(node) === nodeName &&
+        node.spec?.unschedulable !== true &&
+        blockingTaint(node, pod) === undefined &&
+        (facts.avoided ?? []).every((other) => oldUids.has(other.metadata.uid) || !keepsOff(other, node)),
+    );
+  if (allowed > 0 || /pod affinity|volume node affinity/.test(reasons)) return undefined;
+  if (!rollout.oldPods.some((old) => canUse(old) && isInTheWay(old))) return undefined;
+  const strategy = { rollingUpdate: { maxUnavailable: 1 } };
+  const command = patchIn(facts.subject.namespace, `deployment/${metadata.name}`, { spec: { strategy } });
   return because(
     'surge',
     `${title(facts)} needs the place of an old pod, but Deployment ${metadata.name} may not remove one before the new one is ready.`,
     [verdict, `maxUnavailable: ${most}, which allows 0 pods`],
-    `Set \`maxUnavailable: 1\` with ${command}, or add a node.`,
+    advise`Set \`maxUnavailable: 1\` with ${change('allow-unavailable', command)}, or add a node.`,
   );
+}
+
+/** A cordon's taint does not count. */
+function blockingTaint(node: Node, pod: Pod) {
+  const taints = node.spec?.taints?.filter(({ key }) => key !== 'node.kubernetes.io/unschedulable');
+  return untolerated(taints, pod.spec.tolerations, ['NoSchedule', 'NoExecute']);
 }
 
 /** Returns the nodes that match the pod's node selector and node affinity. */
@@ -216,16 +264,16 @@ function candidates({ nodes = [], object }: Known<Pod, Unscheduled>): Node[] {
 const VOLUME_REMARK = 'Its volume can only be used on certain nodes, so one of those must accept the pod.';
 const STEPS: readonly (readonly [reason: RegExp, step: string])[] = [
   [/Insufficient/, "Lower the pod's `resources.requests`, or add a node that has enough room."],
-  [/Too many pods/, 'Delete some pods, or add a node.'],
-  [
-    /anti-affinity/,
-    'Relax the `podAntiAffinity`, run fewer replicas, or add a node. During a rolling update, `maxUnavailable: 1` frees a place.',
-  ],
+  [/Too many pods/, 'Add a node, or scale down a workload that you do not need.'],
+  [/anti-affinity/, 'Relax the `podAntiAffinity`, run fewer replicas, or add a node.'],
   [/pod affinity/, 'Start the pods that its `podAffinity` selects, or correct that rule.'],
   [/topology spread/, 'Relax its `topologySpreadConstraints`, or give the nodes the label in `topologyKey`.'],
   [/free ports/, 'Change or remove its `hostPort`, or add a node.'],
   [/available persistent volumes/, 'Create a PersistentVolume that matches its claim.'],
-  [/ReadWriteOncePod/, 'Delete the other pod that uses its claim.'],
+  [
+    /ReadWriteOncePod/,
+    'Use another claim, or stop the other pod that uses this one if you no longer need it.',
+  ],
   [
     /allocate all claims|resourceclaim/i,
     'Check with `kubectl get resourceclaims,resourceslices` that its claims exist and that a matching device is free.',
@@ -239,47 +287,79 @@ const STEPS_MAX = 3;
  * Suggests one step for each reason that the scheduler reports. Steps that restore a node come first, because they do not require a new
  * pod.
  */
-function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): string {
-  const { spec } = facts.object;
+function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): Steps {
+  const { nodes = [], object: pod } = facts;
   const allowed = candidates(facts);
-  const steps = allowed.flatMap((node) => {
-    const { name } = node.metadata;
-    const taint = untolerated(node.spec?.taints, spec.tolerations, ['NoSchedule', 'NoExecute']);
-    if (lacksCniPlugin(node.status?.conditions)) return INSTALL_CNI_STEP;
-    if (!isNodeReady(node)) return `Start node ${name} with \`kubelab start ${name}\`.`;
-    if (node.spec?.unschedulable === true)
-      return `Uncordon node ${name} with ${kubectlIn(undefined, 'uncordon', name)}.`;
-    if (taint === undefined || taint.key.startsWith('node-role.')) return [];
-    if (taint.key.startsWith('node.kubernetes.io/'))
-      return `Find out why node ${name} has the taint ${taint.key} with \`kubelab why node/${name}\`.`;
-    const remove = kubectlIn(undefined, 'taint', 'node', name, `${taint.key}:${taint.effect}-`);
-    return `Add a toleration for ${taint.key}, or remove the taint with ${remove}.`;
-  });
-  const [first] = facts.nodes ?? [];
-  if (first !== undefined && allowed.length === 0) return selectorStep(spec, first.metadata.name);
-  const all = [
-    ...[...new Set(steps)].slice(0, STEPS_MAX - 1),
-    ...STEPS.filter(([reason]) => reason.test(reasons)).map(([, step]) => step),
-  ];
-  return (
-    all
-      .slice(0, STEPS_MAX)
-      .map((step, index) => (index === 0 || step === VOLUME_REMARK ? step : `Or: ${step}`))
-      .join(' ') ||
-    "Change the pod to avoid the scheduler's reasons, or add a node that meets its requirements."
+  if (nodes.length > 0 && allowed.length === 0) return selectorStep(pod.spec, nodes);
+  const ofNodes = new Map(
+    allowed.flatMap((node) => nodeStep(node, pod) ?? []).map((step) => [step.next, step]),
+  );
+  const [
+    first = advise`Change the pod to avoid the scheduler's reasons, or add a node that meets its requirements.`,
+    ...more
+  ] = [
+    ...[...ofNodes.values()].slice(0, STEPS_MAX - 1),
+    ...STEPS.filter(([reason]) => reason.test(reasons)).map(([, next]) => ({ next })),
+  ].slice(0, STEPS_MAX);
+  return more.reduce(
+    (all: Steps, step) => advise`${all} ${step.next === VOLUME_REMARK ? '' : 'Or: '}${step}`,
+    first,
   );
 }
 
+function nodeStep(node: Node, pod: Pod): Steps | undefined {
+  const { name } = node.metadata;
+  const taint = blockingTaint(node, pod);
+  const ask = `\`kubelab why node/${name}\``;
+  if (lacksCniPlugin(node.status?.conditions)) return { next: INSTALL_CNI_STEP };
+  if (getCondition(node.status?.conditions, 'Ready')?.status === 'False')
+    return advise`Find out why node ${name} is not ready with ${ask}.`;
+  if (!isNodeReady(node))
+    return advise`Start node ${name} with ${change('start-member', `\`kubelab start ${name}\``)}.`;
+  if (taint?.key.startsWith('node-role.')) return undefined;
+  if (node.spec?.unschedulable === true)
+    return taint === undefined
+      ? advise`Uncordon node ${name} with ${change('uncordon', kubectlIn(undefined, 'uncordon', name))}.`
+      : advise`To use node ${name}, uncordon it and add a toleration for ${taint.key}.`;
+  if (taint === undefined) return undefined;
+  if (taint.key.startsWith('node.kubernetes.io/'))
+    return advise`Find out why node ${name} has the taint ${taint.key} with ${ask}.`;
+  const remove = change(
+    'remove-taint',
+    kubectlIn(undefined, 'taint', 'node', name, `${taint.key}:${taint.effect}-`),
+  );
+  return advise`Add a toleration for ${taint.key}, or remove the taint with ${remove}.`;
+}
+
 /** Returns advice on how to fix a pod or pod template whose node selector and affinity do not match any node. */
-export function selectorStep({ nodeSelector = {}, affinity }: Pod['spec'], node = 'NODE'): string {
-  const labels = Object.entries(nodeSelector).map(([key, value]) => `${key}=${value}`);
-  // Do not suggest changing a node's well-known labels. They describe facts about the node, so changing them would only hide the mistake.
+export function selectorStep(
+  { nodeSelector = {}, affinity, tolerations }: Pod['spec'],
+  nodes: readonly Node[],
+): Steps {
+  const wanted = Object.entries(nodeSelector);
+  // If nodes have another value for a key, the selector may be the mistake, and other pods may depend on that value.
+  const present = wanted.flatMap(([key, value]) =>
+    nodes.flatMap(({ metadata: { labels = {} } }) =>
+      (labels[key] ?? value) === value ? [] : `${key}=${labels[key]}`,
+    ),
+  );
+  if (present.length > 0)
+    return advise`Correct the \`nodeSelector\`, or add a node that matches it. The nodes have ${some([...new Set(present)])}.`;
+  const node = nodes.find(({ spec }) => !untolerated(spec?.taints, tolerations, ['NoSchedule', 'NoExecute']));
+  // Well-known labels describe facts about a node, so setting them would only hide the mistake.
   if (
-    labels.length === 0 ||
+    node === undefined ||
+    wanted.length === 0 ||
     affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution ||
-    labels.some((label) => label.startsWith('kubernetes.io/'))
+    wanted.some(([key]) => key.startsWith('kubernetes.io/'))
   )
-    return 'Correct the `nodeSelector` or node affinity. `kubectl get nodes --show-labels` shows the labels that nodes have.';
-  const command = kubectlIn(undefined, 'label', 'node', node, ...labels, '--overwrite');
-  return `Correct the \`nodeSelector\`, or label a node, for example with ${command}.`;
+    return advise`Correct the \`nodeSelector\` or node affinity. \`kubectl get nodes --show-labels\` shows the labels that nodes have.`;
+  const command = kubectlIn(
+    undefined,
+    'label',
+    'node',
+    nameOf(node),
+    ...wanted.map((pair) => pair.join('=')),
+  );
+  return advise`Correct the \`nodeSelector\`, or label a node that suits the pod, for example with ${change('label-node', command)}.`;
 }

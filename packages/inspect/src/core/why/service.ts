@@ -1,9 +1,12 @@
 /** Explains why a Service has no endpoints or no external address, and why an object that refers to a Service cannot reach it. */
 import type { EndpointSlice, Pod, Service } from '@kubelab/api';
+import { humanDuration } from '@kubelab/api/age';
+import { getCondition } from '@kubelab/api/conditions';
 import { isEndpointReady, SERVICE_NAME_LABEL } from '@kubelab/api/endpoints';
 import { labelSetMatcher } from '@kubelab/api/labels';
 import { isPodActive, isPodReady } from '@kubelab/api/pods';
 import { nearest } from '@kubelab/component-base/flags';
+import { PATIENCE_MS } from './elapsed.ts';
 import {
   address,
   because,
@@ -15,6 +18,7 @@ import {
   type Finding,
   healthy,
   kubectl,
+  lastEditMs,
   nameOf,
   some,
   through,
@@ -22,7 +26,7 @@ import {
   unknown,
   wait,
 } from './facts.ts';
-import { PODS, SERVICES, SLICES } from './kinds.ts';
+import { NODES, PODS, SERVICES, SLICES } from './kinds.ts';
 import { checkPolicies } from './network-policy.ts';
 import { containerPorts, inTrouble, noPodsStep, selecting } from './pods.ts';
 import { quotaFor, withQuota } from './quota.ts';
@@ -35,6 +39,8 @@ interface Related {
   pods: readonly Pod[];
   wrongPort: Explanation | undefined;
   hasSockets: boolean;
+  /** The node of a ready pod, if no such Node exists. */
+  missingNode: string | undefined;
   /** If the selector matches no pod: how the most similar pod differs. */
   nearMiss: string | undefined;
   /** True if the Service is being examined as another object's backend, in which case it does not need an external address. */
@@ -65,7 +71,10 @@ export const serviceRules: Rules<Service, Related> = {
         ? await workloadWith(({ metadata }) => selector.matches(metadata?.labels), look)
         : await look.about(PODS, inTrouble(pods));
     const others = 'labelSelector' in query && pods.length === 0 ? await look.list<Pod>(PODS) : [];
-    return { ...related, awaited, nearMiss: nearMiss(service, others) };
+    const nodeName = pods.find(isPodReady)?.spec.nodeName;
+    const missingNode =
+      nodeName && (await look.cluster.get(NODES, nodeName)) === undefined ? nodeName : undefined;
+    return { ...related, awaited, missingNode, nearMiss: nearMiss(service, others) };
   },
   explain(facts, pod) {
     const { object: service, slices = [] } = facts;
@@ -82,7 +91,7 @@ export const serviceRules: Rules<Service, Related> = {
       // Monitoring charts create headless Services for components that a cluster may not have.
       const isSpare = service.spec?.clusterIP === 'None' && found.cause === 'selector' && !facts.nearMiss;
       const isPartial = found.cause === 'port' && slices.some(({ ports }) => (ports ?? []).length > 0);
-      return isSpare || isPartial ? { ...found, weight: 'minor', isPartial } : found;
+      return isSpare || isPartial ? { ...found, weight: isSpare ? 'note' : 'warning', isPartial } : found;
     }
     if (Object.keys(service.spec?.selector ?? {}).length === 0)
       return unknown(
@@ -92,10 +101,10 @@ export const serviceRules: Rules<Service, Related> = {
     const summary = `${title(facts)} is healthy: ${endpoints.filter(isEndpointReady).length} of ${endpoints.length} endpoints are ready.`;
     const port = facts.wrongPort;
     // A closed port must not make the Service's working ports look broken.
-    if (port !== undefined && !(port.isPartial === true && port.weight === 'minor')) return port;
+    if (port !== undefined && !(port.isPartial === true && port.weight === 'note')) return port;
     const examined =
-      `its selector, ports and endpoints, ${facts.hasSockets === true ? "one pod's sockets, " : ''}` +
-      `and its pods' ingress NetworkPolicies, but not its clients' egress; no request was sent`;
+      `its selector, ports and endpoints, ${facts.hasSockets === true ? 'the sockets of one pod per template, ' : ''}` +
+      `and its pods' ingress NetworkPolicies, but not its pods' logs or its clients' egress; no request was sent`;
     return facts.policy ?? { ...healthy(summary, examined), notes: port === undefined ? [] : [port] };
   },
 };
@@ -204,7 +213,28 @@ function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Expl
       [selected],
       'Select pods that keep running, such as those of a Deployment.',
     );
-  return because('controller', `${without} yet.`, [selected], CHECK_CONTROLLER);
+  const readyMs = pods
+    .filter(isPodReady)
+    .map(({ metadata, status }) =>
+      Date.parse(getCondition(status?.conditions, 'Ready')?.lastTransitionTime ?? metadata.creationTimestamp),
+    );
+  const changedMs = Math.max(
+    Math.min(...readyMs),
+    lastEditMs(service),
+    Date.parse(service.metadata.creationTimestamp),
+  );
+  // Endpoints follow their pods with a delay, however old the Service is.
+  if (!(facts.nowMs - changedMs > PATIENCE_MS))
+    return { ...because('controller', `${without} yet.`, [selected], CHECK_CONTROLLER), weight: 'pending' };
+  const found = because(
+    'controller',
+    `${without}, although it has had a ready pod for ${humanDuration(facts.nowMs - changedMs)}.`,
+    [selected],
+    facts.missingNode === undefined
+      ? "`kubelab logs controller-manager-1` shows the EndpointSlice controller's errors."
+      : `The pod's node, ${facts.missingNode}, is not a Node of the cluster, and such pods are left out of EndpointSlices.`,
+  );
+  return { ...found, weight: 'warning' };
 }
 
 export interface Backends {

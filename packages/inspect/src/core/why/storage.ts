@@ -13,6 +13,7 @@ import { nodeSelectorMatcher } from '@kubelab/api/node-affinity';
 import { isTerminating } from '@kubelab/api/pods';
 import { compareQuantities } from '@kubelab/api/quantity';
 import { storageClassOf } from '@kubelab/api/storage-class';
+import { advise, change } from './changes.ts';
 import {
   because,
   CHECK_CONTROLLER,
@@ -133,7 +134,11 @@ function whyReserved(
 ): Explanation {
   const answer = `${title(facts)} cannot bind to volume ${nameOf(volume)}, which is Released and still reserved for a deleted claim.`;
   const release = patchIn(undefined, `pv/${nameOf(volume)}`, { spec: { claimRef: null } });
-  const next = `Remove the volume's \`claimRef\` with ${release}. Its data is kept.`;
+  const policy = volume.spec?.persistentVolumeReclaimPolicy;
+  const next =
+    policy === 'Retain'
+      ? advise`Remove the volume's \`claimRef\` with ${change('release-volume', release)}. Its data is kept.`
+      : `Use another volume. This one has the reclaim policy ${policy}, so its data may be destroyed at any time.`;
   return because('released', answer, evidence, next);
 }
 
@@ -322,15 +327,17 @@ export const volumeRules: Rules<PersistentVolume, { nodes: readonly Node[] }> = 
     const remove = kubectlIn(undefined, 'delete', `pv/${facts.subject.name}`);
     if (status?.phase === 'Released' && policy === 'Retain') {
       const answer = `${title(facts)} is Released: its claim ${claim} was deleted, and no other claim can bind to it.`;
+      const release = change('release-volume', patch(facts, { spec: { claimRef: null } }));
       return because(
         'released',
         answer,
         evidence,
-        `To reuse it with its data, remove its \`claimRef\` with ${patch(facts, { spec: { claimRef: null } })}.`,
+        advise`To reuse it with its data, remove its \`claimRef\` with ${release}.`,
       );
     }
     if (status?.phase === 'Released' || status?.phase === 'Failed') {
-      const next = `Check that its provisioner is running. If you no longer need its data, run ${remove} and clean up its storage.`;
+      const next = advise`Check that its provisioner is running.
+          If you no longer need its data, run ${change('delete-volume', remove)} and clean up its storage.`;
       return because(
         'reclaim',
         `${title(facts)} has not been reclaimed since its claim ${claim} was deleted.`,

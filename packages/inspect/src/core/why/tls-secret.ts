@@ -1,6 +1,8 @@
 /** Explains why the TLS Secret of an Ingress or a Gateway does not work. */
+import { controllerOf } from '@kubelab/api/owners';
 import { type CertificateFacts, readCertificate } from './certificate.ts';
-import { because, type Explanation, kubectlIn, some } from './facts.ts';
+import { advise, change, type Steps } from './changes.ts';
+import { type AnyObject, because, type Explanation, kubectlIn, some } from './facts.ts';
 import { SECRETS } from './kinds.ts';
 import type { Lookup } from './rules.ts';
 
@@ -23,9 +25,13 @@ function createCommand({ namespace, name }: TlsSecret, ...flags: string[]): stri
 }
 
 /** Returns the advice to put another certificate into the Secret. */
-export function replaceCertificate(secret: TlsSecret): string {
+export async function replaceCertificate(secret: TlsSecret, look: Lookup): Promise<Steps> {
+  const found = await look.in(secret.namespace).get<AnyObject>(SECRETS, secret.name);
+  const owner = found && controllerOf(found);
+  if (owner !== undefined)
+    return advise`${owner.kind} ${owner.name} manages the Secret, so check that object.`;
   const command = `${createCommand(secret, '--dry-run=client', '-o', 'yaml').slice(0, -1)} | kubectl apply -f -\``;
-  return `Keep a copy of the old key if you still need it, and then store a valid certificate and its key with ${command}.`;
+  return advise`Store a valid certificate and its key with ${change('replace-certificate', command)}.`;
 }
 
 /** Checks the Secrets that `user`, such as `Ingress web`, serves for `hosts`. Each host needs only one certificate that covers it. */
@@ -40,13 +46,14 @@ export async function checkTlsSecrets(
     const { namespace, name } = secret;
     const found = await look.in(namespace).get<{ data?: Record<string, string> }>(SECRETS, name);
     const needs = `${user} needs the TLS Secret ${name}`;
-    if (found === undefined)
-      return because(
-        'secret',
-        `${needs}, which does not exist.`,
-        [],
-        `Create it with ${createCommand(secret)}.`,
-      );
+    if (found === undefined) {
+      const similar = await look.in(namespace).similar(SECRETS, name);
+      const next =
+        similar === undefined
+          ? advise`Create it with ${change('create-tls-secret', createCommand(secret))}.`
+          : `Correct the name if you meant Secret ${similar}. Otherwise, create ${name}.`;
+      return because('secret', `${needs}, which does not exist.`, [], next);
+    }
     const { 'tls.crt': encoded, 'tls.key': key } = found.data ?? {};
     if (encoded === undefined || key === undefined) {
       const next = `Add the missing key with ${kubectlIn(namespace, 'edit', 'secret', name)}.`;
@@ -59,7 +66,7 @@ export async function checkTlsSecrets(
         'certificate',
         `${needs}, whose certificate ${invalid}.`,
         [],
-        replaceCertificate(secret),
+        await replaceCertificate(secret, look),
       );
     certificates.push(certificate);
   }
@@ -72,7 +79,8 @@ export async function checkTlsSecrets(
     `${user} serves ${uncovered}, but the certificate in Secret ${some(secrets.map(({ name }) => name))} ` +
       `is not valid for that name, so clients reject it.`,
     [`subject alternative names: ${some(names) || 'none (clients ignore the common name)'}`],
-    replaceCertificate(secrets[0]),
+    advise`If the host name or the Secret's name is the mistake, correct that. Otherwise, get a certificate for
+          this name and for the others that the Secret serves. ${await replaceCertificate(secrets[0], look)}`,
   );
 }
 
@@ -83,7 +91,7 @@ function whyNotValid({ notBeforeMs, notAfterMs }: CertificateFacts, nowMs: numbe
 }
 
 /** A wildcard in a certificate matches one label. A wildcard host counts as covered if the certificate has any name below it. */
-function covers(name: string, host: string): boolean {
+export function covers(name: string, host: string): boolean {
   if (host.startsWith('*.')) return name.endsWith(host.slice(1));
   return name === host || name === host.replace(/^[^.]+/, '*');
 }

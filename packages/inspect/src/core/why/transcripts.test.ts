@@ -13,7 +13,7 @@ async function transcriptOf(title: string, scene: Scene, isBrief: boolean): Prom
   const { outcome, advice, text } = await answer(scene);
   const { read, readText } = cluster(scene.objects, { forbidden: scene.forbidden });
   const found = await scan(read, 'n', NOW, readText);
-  const findings = (['problems', 'pending', 'notes'] as const).flatMap((level) =>
+  const findings = (['problems', 'warnings', 'pending', 'notes'] as const).flatMap((level) =>
     found[level].map(
       ({ subject, explanation }) => `${level}: ${subject.kind} ${subject.name}, ${explanation.cause}\n`,
     ),

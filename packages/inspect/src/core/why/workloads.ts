@@ -1,6 +1,7 @@
 /** When an object such as a Service selects no pods, finds the workload that should create them. */
 import type { PodTemplateSpec } from '@kubelab/api';
 import { controllerOf } from '@kubelab/api/owners';
+import { advise, change } from './changes.ts';
 import {
   type AnyObject,
   address,
@@ -61,7 +62,17 @@ export function whyWorkloadLacksPods(
       [],
       `Check when it runs pods with ${kubectl(awaited, 'describe', address(awaited))}.`,
     );
-  const next = `Scale it up with ${kubectl(awaited, 'scale', address(awaited), '--replicas=1')}.`;
-  const found = because('workload', `${lack} because ${title(awaited)} is scaled to 0 replicas.`, [], next);
-  return { ...found, culprit: awaited.subject };
+  const found = whyScaledToZero(awaited);
+  return { ...through(`${lack}.`, found), answer: `${lack} because ${found.answer}` };
+}
+
+export function whyScaledToZero(facts: Facts): Explanation {
+  const owner = facts.object && controllerOf(facts.object);
+  const scale = change('scale-up', kubectl(facts, 'scale', address(facts), '--replicas=1'));
+  const next =
+    owner === undefined
+      ? advise`If it is meant to run, scale it up with ${scale}.`
+      : `${owner.kind} ${owner.name} sets its replicas, so change that object if it is meant to run.`;
+  const found = because('workload', `${title(facts)} is scaled to 0 replicas.`, [], next);
+  return { ...found, source: facts, culprit: facts.subject };
 }
