@@ -30,9 +30,14 @@ const RESPONSE_SIZE = histogram(
 );
 
 /** All other types are counted as `other`, so that clients cannot multiply the series. */
-const TYPES = new Set(
-  'A AAAA ANY AXFR CNAME DNSKEY DS IXFR MX NS NSEC NSEC3 PTR RRSIG SOA SRV TXT'.split(' '),
-);
+const TYPES = new Map([
+  ...'A AAAA ANY AXFR CNAME DNSKEY DS IXFR MX NS NSEC NSEC3 PTR RRSIG SOA SRV TXT'
+    .split(' ')
+    .map((type) => [type, type] as const),
+  // `dns-packet` has no names for these two.
+  ['UNKNOWN_64', 'SVCB'],
+  ['UNKNOWN_65', 'HTTPS'],
+]);
 
 export const serverLabel = (port: number): string => `dns://:${port}`;
 
@@ -46,7 +51,7 @@ export const prometheus: Plugin = {
       const reply = await next(query);
       const labels = { ...zone, proto: query.transport };
       const family = query.client.address.includes(':') ? 2 : 1;
-      metrics.add(REQUESTS, { ...labels, family, type: TYPES.has(query.type) ? query.type : 'other' });
+      metrics.add(REQUESTS, { ...labels, family, type: TYPES.get(query.type) ?? 'other' });
       if (ednsOf(query.packet)?.flag_do === true) metrics.add(SECURE, zone);
       metrics.add(RESPONSES, { ...zone, rcode: codeName(reply.code), plugin: reply.plugin ?? '' });
       metrics.observe(DURATION, zone, (clock.monotonic() - startMs) / 1000);
