@@ -7,7 +7,7 @@ const CORE = String(availableParallelism() - 1);
 /** A command prefix that pins a command and its children to one core. Empty if the system does not support pinning. */
 export const onOneCore: readonly string[] = process.platform === 'linux' ? ['taskset', '-c', CORE] : [];
 
-const BUSY = 'const until = Date.now() + Number(process.argv[1]); while (Date.now() < until);';
+export const BUSY = 'const until = Date.now() + Number(process.argv[1]); while (Date.now() < until);';
 
 /** Starts busy-looping processes on the core that `onOneCore` selects. They run for at most `forMs`. */
 export function startHog(processes: number, forMs: number): { stop(): void } {

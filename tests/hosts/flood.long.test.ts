@@ -1,0 +1,176 @@
+/** An overloaded lab makes requests wait or answers 429, and keeps its leaders and nodes. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { type ClientHttp2Session, connect } from 'node:http2';
+import { join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
+import { eventually, waitForTurn } from '@kubelab/component-base/testing';
+import { WebhookServer } from '../../packages/apiserver/src/testing/webhook-server.ts';
+import { BUSY } from '../support/hog.ts';
+import { TestLab } from '../support/lab.ts';
+
+const FLOOD_MS = 30_000;
+const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
+
+await waitForTurn('starved core');
+
+/** Starts busy loops that end by themselves. Each has its own session, and so its own share of the CPU. */
+function busyLoops(count: number, forMs: number): Disposable {
+  const children = Array.from({ length: count }, () =>
+    spawn(process.execPath, ['-e', BUSY, String(forMs)], { detached: true, stdio: 'ignore' }),
+  );
+  return { [Symbol.dispose]: () => children.forEach((child) => child.kill('SIGKILL')) };
+}
+
+/** Resolves with the status code, and with the message if the request failed. */
+function ask(session: ClientHttp2Session, token: string, method: string, path: string, body?: object) {
+  const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+  const headers = {
+    ':method': method,
+    ':path': path,
+    authorization: `Bearer ${token}`,
+    'content-type': type,
+  };
+  return new Promise<string>((resolve) => {
+    let [code, text] = [0, ''];
+    const stream = session.request(headers, { endStream: body === undefined });
+    stream.on('response', (response) => (code = Number(response[':status'])));
+    stream.setEncoding('utf8').on('data', (part: string) => (text += part));
+    stream.on('error', (error) => resolve(error.message));
+    stream.on('close', () =>
+      resolve(
+        code < 300 && code > 0
+          ? 'ok'
+          : code === 429
+            ? '429'
+            : `${code} ${text.replace(/c-[\d-]+/g, '').slice(0, 200)}`,
+      ),
+    );
+    if (body !== undefined) stream.end(JSON.stringify(body));
+  });
+}
+
+suite('an overloaded lab', { timeout: 20 * 60_000 }, () => {
+  const lab = new TestLab('flood');
+  const tokens = { writer: '', reader: '' };
+  const read = (name: string) => readFileSync(join(lab.folder, name), 'utf8');
+  const open = () =>
+    connect(/https:\/\/[\d.:]+/.exec(read('kubeconfig'))?.[0] ?? '', {
+      ca: read('pki/ca.crt'),
+      maxSessionMemory: 100,
+    });
+  const get = (what: string, fields: string) =>
+    lab.kubectlOk([
+      'get',
+      ...what.split(' '),
+      `-o=jsonpath={range .items[*]}{.metadata.name} ${fields}{"\\n"}{end}`,
+    ]);
+  const leadersAndNodes = async () => [
+    await get('leases -n kube-system', '{.spec.holderIdentity} {.spec.leaseTransitions} {.spec.acquireTime}'),
+    await get('nodes', '{.status.conditions[?(@.type=="Ready")].lastTransitionTime}'),
+    await get('pods', '{.metadata.uid}'),
+  ];
+
+  before(async () => {
+    {
+      using _ = busyLoops(Number(process.env.BUSY_AT_START ?? 30), 600_000);
+      await lab.ok(['up', '--driver=hollow'], { timeoutMs: 600_000 });
+    }
+    await lab.kubectlOk(['create', 'deployment', 'web', '--image=any', '--replicas=30']);
+    await lab.kubectlOk(['rollout', 'status', 'deployment/web']);
+    for (const name of ['writer', 'reader'] as const) {
+      await lab.kubectlOk(['create', 'serviceaccount', name]);
+      await lab.kubectlOk([
+        'create',
+        'rolebinding',
+        name,
+        '--clusterrole=edit',
+        `--serviceaccount=default:${name}`,
+      ]);
+      tokens[name] = (await lab.kubectlOk(['create', 'token', name])).trim();
+    }
+  });
+  after(() => lab.remove());
+
+  for (const [writers, loops] of [
+    [400, 8],
+    [2000, 0],
+  ] as const)
+    test(`${writers} writers beside ${loops} busy loops get no error but 429, and disturb nobody else`, async (t) => {
+      const atStart = await leadersAndNodes();
+      const [reading, ...writing] = Array.from({ length: 9 }, open) as [
+        ClientHttp2Session,
+        ...ClientHttp2Session[],
+      ];
+      t.after(() => [reading, ...writing].forEach((session) => session.destroy()));
+      const [writes, reads] = [new Map<string, number>(), new Map<string, number>()];
+      const count = (counts: typeof writes, result: string) =>
+        counts.set(result, (counts.get(result) ?? 0) + 1);
+      const untilMs = performance.now() + FLOOD_MS;
+      let slowestReadMs = 0;
+
+      async function write(worker: number) {
+        const session = writing[worker % writing.length] ?? reading;
+        // The writers ignore Retry-After, as a careless client would.
+        const succeeds = async (method: string, path: string, body?: object) => {
+          const result = await ask(session, tokens.writer, method, path, body);
+          count(writes, result);
+          return result === 'ok';
+        };
+        for (let round = 0; performance.now() < untilMs; round++) {
+          const name = `c-${writers}-${worker}-${round}`;
+          if (!(await succeeds('POST', CONFIG_MAPS, { metadata: { name }, data: { a: 'x'.repeat(2000) } })))
+            continue;
+          await succeeds('PATCH', `${CONFIG_MAPS}/${name}`, { data: { b: 'y' } });
+          await succeeds('DELETE', `${CONFIG_MAPS}/${name}`);
+        }
+      }
+      async function keepReading() {
+        while (performance.now() < untilMs) {
+          const startMs = performance.now();
+          count(reads, await ask(reading, tokens.reader, 'GET', `${CONFIG_MAPS}/kube-root-ca.crt`));
+          slowestReadMs = Math.max(slowestReadMs, Math.round(performance.now() - startMs));
+          await delay(500);
+        }
+      }
+
+      {
+        using _ = busyLoops(loops, 3 * FLOOD_MS);
+        await Promise.all([keepReading(), ...Array.from({ length: writers }, (_, worker) => write(worker))]);
+      }
+      t.diagnostic(JSON.stringify({ writes: [...writes], reads: [...reads], slowestReadMs }));
+      assert.deepEqual(
+        [...writes.keys()].filter((result) => result !== '429'),
+        ['ok'],
+      );
+      assert.deepEqual([...reads.keys()], ['ok']);
+      assert.deepEqual(await leadersAndNodes(), atStart);
+    });
+
+  test('a one-replica Deployment gets one pod, although a webhook takes 15 seconds', async (t) => {
+    const hooks = await WebhookServer.start();
+    t.after(() => hooks.close());
+    hooks.respond = () => () => undefined;
+    const webhook = {
+      name: 'slow.example.com',
+      sideEffects: 'None',
+      failurePolicy: 'Ignore',
+      timeoutSeconds: 15,
+      admissionReviewVersions: ['v1'],
+      clientConfig: hooks.clientConfig('/slow'),
+      rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] }],
+    };
+    const configuration = {
+      apiVersion: 'admissionregistration.k8s.io/v1',
+      kind: 'ValidatingWebhookConfiguration',
+      metadata: { name: 'slow' },
+      webhooks: [webhook],
+    };
+    await lab.kubectlOk(['create', '-f', '-'], { input: JSON.stringify(configuration) });
+    await lab.kubectlOk(['create', 'deployment', 'single', '--image=any']);
+    await eventually('a pod exists', () => get('pods -l app=single', ''), 60_000, 1000);
+    assert.equal(hooks.seen.length, 1);
+  });
+});
