@@ -39,6 +39,19 @@ suite('crashtest', { concurrency: true, skip: withoutKubectl }, () => {
     assert.match(await read('junit.xml'), /<failure message="Killed after/);
   });
 
+  test('--loops reports an operator that keeps setting a timestamp, and passes one that rests', async (t) => {
+    const folder = await scratch(t);
+    const check = (bug: string) => crashtest(folder, ...FLAGS, '--loops', '--', ...operator(bug));
+    const [restless, calm] = await Promise.all([check('loop'), check('')]);
+    assert.equal(restless.code, 1, restless.stdout + restless.stderr);
+    assert.match(
+      restless.stdout,
+      /writing ConfigMap db .* times an hour\. The writes change metadata\.annotations\.checked/,
+    );
+    assert.equal(calm.code, 0, calm.stdout + calm.stderr);
+    assert.match(calm.stdout, /^No loops /);
+  });
+
   test('crashtest rejects invalid arguments before it starts a lab', async (t) => {
     const folder = await scratch(t);
     const at = { action: 'create', resource: 'secrets', object: 'Secret a', fields: '', nth: 1 };

@@ -86,6 +86,12 @@ async function reconcile(name: string): Promise<void> {
   const database = isOutdated ? cached : await api('GET', `configmaps/${name}`);
   if (database === undefined) return;
   const { metadata, data = {} } = database;
+  // Each new timestamp triggers the next reconcile.
+  if (bug === 'loop') {
+    await delay(200);
+    const annotations = { checked: new Date().toISOString() };
+    await api('PUT', `configmaps/${name}`, { ...database, metadata: { ...metadata, annotations } });
+  }
   const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid: metadata.uid }];
   if (data.backups === undefined) {
     const isMissing = async (secret: string) => (await api('GET', `secrets/${secret}`)) === undefined;

@@ -8,6 +8,7 @@ import type { Fault } from './core/faults/index.ts';
 import { type Evidence, isDifference, keyOfSymptom } from './core/findings.ts';
 import { signsOfFailure } from './core/health.ts';
 import { ignoring, unusedPatterns } from './core/ignore.ts';
+import { findLoops, type Loop, loopText } from './core/loops.ts';
 import { learnPace, UNKNOWN_PACE } from './core/pace.ts';
 import type { Subject } from './core/replay-file.ts';
 import { type Run, writeCount } from './core/run.ts';
@@ -64,6 +65,8 @@ const PATIENCE_MS = { usual: 10_000, afterError: 20_000, workload: 35_000, kopf:
 const RESTLESS_MS = { undisturbed: 30_000, trial: 10_000 };
 /** After this long without a change, the user is told which command is being waited for. */
 const SILENCE_MS = 30_000;
+/** How long `loops` watches the operator, after it has had time to finish its work. */
+const LOOP_WINDOW_MS = 20_000;
 const SIGNS_MAX = 3;
 /** How much of a command's output an error shows. This is enough for most stack traces. */
 const LOG_LINES = 40;
@@ -97,7 +100,7 @@ export class Session implements Disposable {
       tell(`Undisturbed run ${runs.length + 1} of ${UNDISTURBED_RUNS}`);
       const [isFirst, slackMs] = [runs.length === 0, 2 * this.#pace.reactionMs];
       const patienceMs = (settleMs ?? (isFirst ? PATIENCE_MS.afterError : FIRST_QUIET_MS)) + slackMs;
-      const { run, symptoms, startup, operatorLog, workloadLog } = await this.#run({
+      const trial = await this.#run({
         quietMs: isFirst ? (settleMs ?? FIRST_QUIET_MS) : 2 * QUIET_MS + slackMs,
         writesMin: isFirst ? 1 : Math.min(...runs.map(writeCount)),
         patienceMs: ({ isWorkloadRunning }) => (isWorkloadRunning ? Infinity : patienceMs),
@@ -105,21 +108,12 @@ export class Session implements Disposable {
         onSilence: (awaited, silenceMs) => this.#onSilence(awaited, silenceMs),
         signal,
       });
+      const { run, startup, operatorLog } = trial;
       if (isFirst) this.#warnOfUnusedPatterns(run);
-      const [symptom] = symptoms;
-      if (symptom !== undefined) {
-        const hint = symptom.message.includes('keeps changing')
-          ? ' If it needs more time, make the workload wait for it. If it never stops, mask it with --ignore.'
-          : '';
-        const logs = tail('the workload', workloadLog) + tail('the operator', operatorLog);
-        throw new Error(
-          `an undisturbed run failed. ${symptom.message.replace(/ Its output: .*/, '')}${hint}${logs}`,
-        );
-      }
-      if (run.writes.length === 0 && isFirst)
-        throw new Error(
-          `the operator changed nothing during the workload, so there is nothing to test.${tail('the operator', operatorLog)}`,
-        );
+      requireSuccess(trial, isFirst);
+      if (isFirst)
+        for (const loop of findLoops(run, this.#ignores, FIRST_QUIET_MS).slice(0, SIGNS_MAX))
+          warn(`the operator may be in a loop; check it with --loops.\n  ${loopText(loop)}`);
       runs.push(run);
       operatorLogs.push(operatorLog);
       // Later runs only wait for the requests that the operator makes at every start.
@@ -137,6 +131,25 @@ export class Session implements Disposable {
     if (lines.length === 0) return baseline;
     const hint = 'Make the workload wait for the operator, raise --settle, or mask a kind with --ignore.';
     throw new Error(['the undisturbed runs disagree.', ...lines.map((line) => `  ${line}`), hint].join('\n'));
+  }
+
+  /** Runs the workload once without faults, and returns the objects that the operator still writes afterwards. */
+  async loops(): Promise<Loop[]> {
+    const { settleMs = PATIENCE_MS.usual, signal, tell } = this.#options;
+    const observeMs = settleMs + LOOP_WINDOW_MS;
+    tell(`Running the workload, and then watching the operator for ${durationText(observeMs)}`);
+    const trial = await this.#run({
+      observeMs,
+      quietMs: 0,
+      patienceMs: () => Infinity,
+      settleMsMax: 0,
+      onSilence: (awaited, silenceMs) => this.#onSilence(awaited, silenceMs),
+      signal,
+    });
+    this.#warnOfUnusedPatterns(trial.run);
+    const loops = findLoops(trial.run, this.#ignores, LOOP_WINDOW_MS);
+    requireSuccess(trial, loops.length === 0);
+    return loops;
   }
 
   #onSilence(awaited: string, silenceMs: number): void {
@@ -239,7 +252,15 @@ export class Session implements Disposable {
   async #run(
     options: Pick<
       TrialOptions,
-      'writesMin' | 'baseline' | 'fault' | 'quietMs' | 'patienceMs' | 'settleMsMax' | 'onSilence' | 'signal'
+      | 'writesMin'
+      | 'baseline'
+      | 'fault'
+      | 'quietMs'
+      | 'patienceMs'
+      | 'settleMsMax'
+      | 'observeMs'
+      | 'onSilence'
+      | 'signal'
     >,
   ): Promise<Trial> {
     const { subject, cluster, sandbox, pod, timeoutMs } = this.#options;
@@ -326,6 +347,26 @@ export class Session implements Disposable {
         `--setup ${setup.end?.text ?? 'did not finish in time (--timeout)'}.${tail('the setup', setup.output)}`,
       );
   }
+}
+
+/** Throws if an undisturbed run has a symptom, or if the operator was expected to write and did not. */
+function requireSuccess(
+  { run, symptoms: [symptom], operatorLog, workloadLog }: Trial,
+  needsWrites: boolean,
+): void {
+  if (symptom !== undefined) {
+    const hint = symptom.message.includes('keeps changing')
+      ? ' If it needs more time, make the workload wait for it. If it never stops, examine it with --loops or mask it with --ignore.'
+      : '';
+    const logs = tail('the workload', workloadLog) + tail('the operator', operatorLog);
+    throw new Error(
+      `an undisturbed run failed. ${symptom.message.replace(/ Its output: .*/, '')}${hint}${logs}`,
+    );
+  }
+  if (run.writes.length === 0 && needsWrites)
+    throw new Error(
+      `the operator changed nothing during the workload, so there is nothing to test.${tail('the operator', operatorLog)}`,
+    );
 }
 
 function tail(whose: string, log: string): string {

@@ -36,6 +36,8 @@ export interface TrialOptions extends SupervisionOptions {
   readonly timeoutMs: number;
   /** How long the cluster may keep changing after the workload has finished. */
   readonly settleMsMax: number;
+  /** If set, the run ends this long after the workload, whether or not the cluster has settled. */
+  readonly observeMs?: number;
   /** Called on each poll while the trial waits for one of the user's commands. `silenceMs` is the time since the cluster last changed. */
   readonly onSilence?: (awaited: string, silenceMs: number) => void;
 }
@@ -72,7 +74,8 @@ export async function runTrial(options: TrialOptions): Promise<Trial> {
     return steps.result(run, options.baseline === undefined ? [] : compareUnfinished(options.baseline, run));
   }
 
-  await steps.settle();
+  if (options.observeMs === undefined) await steps.settle();
+  else await supervision.waitUntil(() => false, options.observeMs);
   steps.wasSettled = supervision.injector.onQuiet();
   if (steps.wasSettled) await steps.settle();
   const [run, symptoms] = [steps.snapshot(), steps.differences()];
@@ -180,6 +183,7 @@ class TrialSteps {
       reads: injector.reads,
       kinds: observer.kinds(),
       workloadMs,
+      endMs: realClock.monotonic(),
       staleMs,
     };
   }

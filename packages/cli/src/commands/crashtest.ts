@@ -63,6 +63,7 @@ const flags = {
     description:
       'a CEL expression that must hold after every change, such as "size(objects.Pod) <= 3"; may be repeated',
   },
+  loops: toggle('only check that the operator stops writing after the workload, without injecting faults'),
   budget: {
     type: 'duration',
     description: 'stop after this time, such as 10m; the trials most likely to find a bug run first',
@@ -143,6 +144,7 @@ export const crashtest = defineCommand({
       const report = await runCrashtest({
         subject,
         fault,
+        onlyLoops: flags.loops,
         recorded,
         attempts: flags.attempts ?? ATTEMPTS,
         shard,
@@ -207,7 +209,8 @@ function suggestNextStep({ findings, intermittent }: Report): void {
   );
 }
 
-function exitCodeOf({ findings, trials, plan }: Report): number {
+function exitCodeOf({ findings, trials, plan, loops }: Report): number {
+  if (loops !== undefined) return loops.length > 0 ? 1 : 0;
   if (findings.length > 0) return 1;
   // If the plan has few trials, a shard may get none of them, which is not an error.
   const isEmptyShard = trials.length === 0 && (plan?.size ?? 0) > 0;
@@ -313,6 +316,11 @@ async function requireUsable(
   const isReplay = given.replay !== undefined;
   if (isReplay && (given.shard !== undefined || given.jobs > 1))
     throw new UsageError('--shard and --jobs cannot be used with --replay, which has only one trial');
+  const forTrials = (['replay', 'shard', 'budget', 'accepted'] as const).find(
+    (name) => given[name] !== undefined,
+  );
+  if (given.loops && (forTrials !== undefined || given.jobs > 1))
+    throw new UsageError(`--${forTrials ?? 'jobs'} cannot be used with --loops, which runs no trials`);
   if (!isReplay && given.attempts !== undefined) throw new UsageError('--attempts needs --replay');
   if (program.includes('/') && !existsSync(program))
     throw new UsageError(

@@ -32,6 +32,8 @@ export interface Crashtest {
   readonly subject: Omit<Replay, 'fault'>;
   /** The only fault to inject, for a replay. */
   readonly fault: Replay['fault'] | undefined;
+  /** Whether to look only for write loops, in one run without faults. */
+  readonly onlyLoops: boolean;
   readonly recorded: Recorded;
   readonly attempts: number;
   readonly shard: Shard | undefined;
@@ -107,15 +109,11 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
     }
   }
 
-  /**
-   * Opens a session for each parallel job. Each job does its own baseline runs (runs without faults), because certificates and UIDs differ
-   * between labs.
-   */
-  async function openSessions(stack: DisposableStack, isUpstream: boolean, count: number) {
+  function createSessions(stack: DisposableStack, isUpstream: boolean, count: number): Session[] {
     const light = count === 1 ? 'a light lab' : `${count} light labs`;
     warn(`Starting ${isUpstream ? 'real Kubernetes, which is recreated for each run' : light}`);
     const own = isUpstream ? { ...upstream, ...sizes, timings: 'light' } : { light: true };
-    const sessions = sandboxes.slice(0, count).map((sandbox, job) => {
+    return sandboxes.slice(0, count).map((sandbox, job) => {
       const cluster = lab.cluster({ driver, config, ...own }, !isUpstream, signal, job);
       const output = {
         tell: (line: string) => tell(count === 1 ? line : `Job ${job}: ${line}`),
@@ -127,6 +125,14 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
         new Session({ subject, cluster, sandbox, pod: pods[job], settleMs, timeoutMs, signal, ...output }),
       );
     });
+  }
+
+  /**
+   * Opens a session for each parallel job. Each job does its own baseline runs (runs without faults), because certificates and UIDs differ
+   * between labs.
+   */
+  async function openSessions(stack: DisposableStack, isUpstream: boolean, count: number) {
+    const sessions = createSessions(stack, isUpstream, count);
     const hint = manifests === undefined ? `\n${JOBS_HINT}` : '';
     const [baseline] = await Promise.all(
       sessions.map((session) =>
@@ -185,6 +191,14 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
     return { ...search.result(), plan, shard, stopped };
   }
 
+  async function findLoops(): ReturnType<typeof explore> {
+    using stack = new DisposableStack();
+    const loops = await must(createSessions(stack, confirms, 1)[0]).loops();
+    const earlier = reportFolder && (await keepEarlierReport(reportFolder, false));
+    if (earlier) warn(`The earlier report was moved to ${earlier}`);
+    return { findings: [], intermittent: [], trials: [], loops };
+  }
+
   async function confirm(findings: readonly Finding[]): Promise<void> {
     using stack = new DisposableStack();
     for (const session of (await openSessions(stack, true, 1)).sessions)
@@ -200,7 +214,7 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
     return test.signal.aborted ? `interrupted by ${String(test.signal.reason)}` : errorMessage(error);
   }
 
-  const result = await explore();
+  const result = await (test.onlyLoops ? findLoops() : explore());
   let { stopped } = result;
   if (confirms && !replaysUpstream && result.findings.length > 0 && stopped === undefined)
     await confirm(result.findings).catch((error: unknown) => {

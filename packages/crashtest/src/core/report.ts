@@ -3,6 +3,7 @@ import { plainText } from '@kubelab/inspect/plain-text';
 import { idsOf } from './accepted.ts';
 import { FAULT_TYPES, type Fault, faultText } from './faults/index.ts';
 import { causeOf, type Finding, summaryOf } from './findings.ts';
+import { type Loop, loopText } from './loops.ts';
 import type { Plan, Shard } from './plan.ts';
 import { noTime, type TimeSplit } from './run.ts';
 import type { Symptom } from './symptom.ts';
@@ -42,6 +43,8 @@ export interface Report {
     readonly recurred: number;
     readonly judged: number;
   };
+  /** Set only by `--loops`, which runs no trials. */
+  readonly loops?: readonly Loop[];
   readonly shard?: Shard | undefined;
   readonly notes: readonly string[];
   readonly warnings: readonly string[];
@@ -101,7 +104,9 @@ const triedCount = (report: Report) => report.trials.length - withResult(report,
 
 /** Formats the summary line. Scripts parse its first sentence, so add any new information after that sentence. */
 function verdictLine(report: Report): string {
-  const { findings, intermittent, trials, plan, shard, durationMs } = report;
+  const { findings, intermittent, trials, plan, shard, loops, durationMs } = report;
+  if (loops !== undefined)
+    return `${loops.length === 0 ? 'No loops' : counted(loops.length, 'loop')} (${durationText(durationMs)}). No faults were injected.`;
   const [tried, accepted] = [triedCount(report), withResult(report, 'accepted').length];
   if (trials.length === 0 && shard && plan?.size)
     return `Shard ${shard.index}/${shard.count} has none of the plan's ${counted(plan.size, 'trial')}.`;
@@ -189,6 +194,7 @@ export function reportText(report: Report): string {
         : []),
       `${index + 1}. ${findingText(finding)}\n`,
     ]),
+    ...(report.loops ?? []).map((loop, index) => `${index + 1}. ${loopText(loop)}\n`),
     verdictLine(report),
     ...(stopped === undefined ? [] : [`The test stopped early: ${stopped}`]),
     ...timingLines(report),
@@ -230,6 +236,7 @@ export function reportJson(report: Report): string {
       timing: timingOf(report),
     },
     replay: report.replay,
+    loops: report.loops?.map((loop) => ({ summary: loopText(loop), ...loop })),
     notApplicable: notes,
     warnings,
     stopped,
@@ -256,9 +263,9 @@ export function diffText({ symptoms, evidence }: Finding): string {
  * test stopped early, the XML also contains an error.
  */
 export function junitXml(
-  report: Pick<Report, 'findings' | 'intermittent' | 'trials' | 'stopped' | 'durationMs'>,
+  report: Pick<Report, 'findings' | 'intermittent' | 'trials' | 'loops' | 'stopped' | 'durationMs'>,
 ): string {
-  const { findings, intermittent, trials, stopped, durationMs } = report;
+  const { findings, intermittent, trials, loops, stopped, durationMs } = report;
   const xml = (text: string) => plainText(text).replace(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`);
   const cases = trials.map((trial) => {
     const { fault, result } = trial;
@@ -274,17 +281,23 @@ export function junitXml(
     const head = `<testcase classname="crashtest.${fault.type}" name="${xml(faultText(fault))}" time="${trial.durationMs / 1000}"`;
     return result === 'passed' ? `    ${head}/>` : `    ${head}>${inner}</testcase>`;
   });
+  if (loops !== undefined) {
+    const failed = loops.map((loop) => `<failure message="${xml(loopText(loop))}"/>`).join('');
+    cases.push(
+      `    <testcase classname="crashtest.loops" name="The operator stops writing.">${failed}</testcase>`,
+    );
+  }
   if (stopped !== undefined)
     cases.push(
       `    <testcase classname="crashtest" name="The test ran to its end."><error message="${xml(stopped)}"/></testcase>`,
     );
-  const failures = trials.filter(({ result }) => result === 'finding').length;
+  const failures = trials.filter(({ result }) => result === 'finding').length + (loops?.length ? 1 : 0);
   const skipped = trials.filter(({ result }) => result !== 'finding' && result !== 'passed').length;
   const counts = `tests="${cases.length}" failures="${failures}" skipped="${skipped}" time="${durationMs / 1000}"`;
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     '<testsuites>',
-    `  <testsuite name="kubelab crashtest" ${counts} errors="${cases.length - trials.length}">`,
+    `  <testsuite name="kubelab crashtest" ${counts} errors="${stopped === undefined ? 0 : 1}">`,
     ...cases,
     '  </testsuite>',
     '</testsuites>',

@@ -71,6 +71,8 @@ export interface Run {
   readonly kinds: ReadonlyMap<string, string>;
   /** When the workload started and ended. */
   readonly workloadMs: readonly [number, number];
+  /** When the recording of the run ended. */
+  readonly endMs?: number;
   /** The period during which the operator saw stale data, if any. */
   readonly staleMs?: readonly [number, number] | undefined;
 }
