@@ -40,7 +40,7 @@ test("ROLE-1 with kubeadm's flags, every controller runs as its own service acco
     const accountOf = (namespace: string, name: string) => client.get(ServiceAccount, { namespace, name });
     await accountOf('kube-system', 'cronjob-controller');
     await client.delete(ServiceAccount, { namespace: 'kube-system', name: 'service-account-controller' });
-    await client.create(Namespace, { metadata: { name: 'later' } });
+    await client.create(Namespace, { metadata: { name: 'later' }, spec: {} });
     await eventually('the default account exists', () => accountOf('later', 'default'));
     await accountOf('kube-system', 'service-account-controller');
   } finally {
