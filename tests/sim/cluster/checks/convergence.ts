@@ -21,6 +21,7 @@ import {
   Service,
   StatefulSet,
 } from '@kubelab/api';
+import { isNodeDnsDeployment } from '@kubelab/api/cluster-dns';
 import { NAMESPACE } from '../manifests.ts';
 import { nameOf, type State } from '../state.ts';
 import type { SimNode } from '../world/node.ts';
@@ -121,6 +122,8 @@ function* workloads(state: State, nodes: readonly SimNode[]): Problems {
   for (const pod of live(state.all(Pod))) yield* expect(pod, 'Ready', isPodReady(pod), true);
   const counts = ['replicas', 'readyReplicas', 'updatedReplicas', 'availableReplicas'];
   for (const deployment of state.all(Deployment)) {
+    // The replicas of this Deployment are the nodes' DNS servers, not pods.
+    if (isNodeDnsDeployment(deployment)) continue;
     const pods = state.ownedBy(deployment, ReplicaSet).flatMap((set) => live(state.ownedBy(set, Pod)));
     yield* rolledOut(deployment, pods, deployment.spec.replicas, counts);
   }
