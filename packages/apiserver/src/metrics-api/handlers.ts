@@ -101,7 +101,9 @@ function head({ metadata }: KubeObject, kind: string, isDeclared: boolean, taken
 }
 
 function containersOf(summary: Summary | undefined, { metadata }: Pod, by: 'name' | 'uid') {
-  const found = summary?.pods?.find(({ podRef }) => podRef[by] === metadata[by]);
+  // A kubelet reports a static pod under that pod's own UID, which the mirror pod has in an annotation.
+  const uid = metadata.annotations?.['kubernetes.io/config.mirror'] ?? metadata.uid;
+  const found = summary?.pods?.find(({ podRef }) => podRef[by] === (by === 'uid' ? uid : metadata.name));
   return (found?.containers ?? []).flatMap((container) => {
     const figures = usageOf(container);
     return figures === undefined ? [] : [{ name: container.name, ...figures }];

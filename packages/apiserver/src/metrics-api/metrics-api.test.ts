@@ -82,7 +82,7 @@ const handlers = metricsHandlers({
         : {
             node: { cpu, memory },
             pods: pods.map(({ metadata }) => ({
-              podRef: metadata,
+              podRef: { ...metadata, uid: metadata.name },
               containers: [{ name: 'c', cpu, memory }],
             })),
           },
@@ -134,4 +134,12 @@ test('PodMetrics for a control plane pod, such as etcd, report the CPU and memor
   });
   const { containers } = (await ask('pods', 'get', 'etcd-1')) as { containers: object[] };
   assert.deepEqual(containers, [{ name: 'etcd', usage: { cpu: '12000000n', memory: '2Ki' } }]);
+});
+
+test('a static pod has metrics, although its mirror pod has another UID', async () => {
+  const annotations = { 'kubernetes.io/config.mirror': 'agent' };
+  const metadata = { name: 'agent', namespace: 'ns', uid: 'mirror', labels: { app: 'agent' }, annotations };
+  pods.push({ metadata, spec: { nodeName: 'node-1', schedulerName: 'default-scheduler' } });
+  const { containers } = (await ask('pods', 'get', 'agent')) as { containers: object[] };
+  assert.deepEqual(containers, [{ name: 'c', usage: { cpu: '12000000n', memory: '2Ki' } }]);
 });
