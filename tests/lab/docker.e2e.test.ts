@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, type TestContext } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
+import { watchGracefulStop } from '../support/graceful-stop.ts';
 import { checkControl } from '../support/control.ts';
 import { engineMiscounted, reserveEngine, startEngine } from '../support/engine.ts';
 import { checkKubectlOfImage } from '../support/kubectl-command.ts';
@@ -285,6 +286,7 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
   test('kubelab stop and start bring back the same cluster even if the containers get new IP addresses', async (t) => {
     const pods = new Set((await readyPods(4)).map(({ metadata }) => metadata.uid));
     const before = await addresses();
+    const checkGracefulStop = await watchGracefulStop(lab);
     await lab.ok(['stop'], { timeoutMs: 120_000 });
     assert.ok(
       namesIn(await recordLab(lab), '/api/v1/namespaces/default/pods').length >= 4,
@@ -299,6 +301,7 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
     const after = await readyPods(4);
     seconds(t, 'whole lab back', startMs);
     await docker('rm', '--force', ...squatters.map((id) => id.trim()));
+    await checkGracefulStop();
     assert.ok(
       !(await addresses()).every((address, i) => address === before[i]),
       'the addresses have changed',

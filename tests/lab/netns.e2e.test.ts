@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, suite, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { eventually } from '@kubelab/component-base/testing';
+import { watchGracefulStop } from '../support/graceful-stop.ts';
 import type { Endpoints, EventList, Node, Pod } from '../support/objects.ts';
 import { execute, installedKubectls, must, NOT_READY_MS_MAX, TestLab } from '../support/lab.ts';
 import { prerequisite, test } from '../support/story.ts';
@@ -526,6 +527,7 @@ spec:
       (await lab.json<{ items: Pod[] }>(['get', 'deployments'])).items.map(({ metadata }) => metadata.uid),
     );
     const podUids = (await allReady(6)).map(({ metadata }) => metadata.uid);
+    const checkGracefulStop = await watchGracefulStop(lab);
     await lab.ok(['stop'], { timeoutMs: 120_000 });
     assert.ok((await lab.status()).members.every(({ state }) => state === 'down'));
     await delay(5000);
@@ -533,6 +535,7 @@ spec:
     await lab.ok(['start'], { timeoutMs: 240_000 });
     const after = await allReady(6, 90_000);
     seconds(t, 'whole lab back', startMs);
+    await checkGracefulStop();
     assert.deepEqual(
       new Set(
         (await lab.json<{ items: Pod[] }>(['get', 'deployments'])).items.map(({ metadata }) => metadata.uid),

@@ -13,6 +13,7 @@ import { NodeNetwork } from './network/node-network.ts';
 import { EvictionManager } from './node/eviction-manager.ts';
 import { GarbageCollector } from './node/garbage-collector.ts';
 import { shutDown, type ShutdownPeriods } from './node/graceful-shutdown.ts';
+import { stopForLab } from './node/lab-stop.ts';
 import { renewNodeLease } from './node/node-lease.ts';
 import { NodeReporter } from './node/node-reporter.ts';
 import { podCgroups } from './node/pod-cgroups.ts';
@@ -38,6 +39,8 @@ export interface Kubelet {
   run(signal: AbortSignal, onJoined?: () => void): Promise<void>;
   /** Call this before the node shuts down. Resolves when its pods have terminated or their grace period is over. */
   shutDown(periods: ShutdownPeriods): Promise<void>;
+  /** Call this before the whole lab stops. See `lab-stop.ts`. */
+  stopForLab(): Promise<void>;
 }
 
 /**
@@ -148,6 +151,7 @@ export function createKubelet(options: KubeletOptions): Kubelet {
     partsLoaded,
     run,
     shutDown: (periods) => shutDown({ ...context, reporter, statuses }, periods),
+    stopForLab: () => stopForLab(context, pods),
   };
 }
 

@@ -8,8 +8,10 @@ export async function main(argv: readonly string[]): Promise<void> {
   // Node.js names its process "MainThread". When started as `kubelet`, rename the process so that `systemctl status` and `pgrep` show
   // "kubelet".
   if (process.argv0.endsWith('/kubelet')) attempt(() => writeFileSync('/proc/self/comm', 'kubelet'));
-  // Signal handlers are process-wide, so they are installed here. A lab sends SIGPWR when it shuts the node down.
-  const kubelet = kubeletUntil((shutDown) => process.on('SIGPWR', shutDown));
+  // Signal handlers are process-wide, so they are installed here. SIGPWR shuts the node down; SIGURG is for `lab-stop.ts`.
+  const on = (signal: NodeJS.Signals) => (listener: () => void) => process.on(signal, listener);
+  // Each listener applies to the kubelet of this process.
+  const kubelet = kubeletUntil(on('SIGPWR'), on('SIGURG'));
   await runComponent(kubelet, argv);
 }
 

@@ -3,6 +3,7 @@ import {
   type ComponentOptions,
   errorMessage,
   KUBERNETES_VERSION,
+  logFailure,
   realClock,
 } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
@@ -16,11 +17,19 @@ import { nodeFacts } from './machine/node-facts.ts';
 import { PodCidrFile } from './machine/pod-cidr.ts';
 import { readMachine } from './machine/system-info.ts';
 import { shutdownPeriods } from './node/graceful-shutdown.ts';
+import { prepareLabStop } from './node/lab-stop.ts';
 import { createRuntime } from './runtime/create-runtime.ts';
 import { serveHealthPort } from './server/health-port.ts';
 import { servePort } from './server/serve-port.ts';
 
 type Member = ComponentOptions<typeof kubeletFlags>;
+type Subscribe = (listener: () => void) => void;
+
+interface Hooks {
+  readonly onShutdown?: Subscribe;
+  readonly onLabStop?: Subscribe | undefined;
+  readonly onJoined?: () => void;
+}
 
 export const kubelet: Member = {
   name: 'kubelet',
@@ -36,11 +45,14 @@ export const kubelet: Member = {
 
 /**
  * Defines a kubelet that supports node shutdown. On startup, the kubelet registers a listener by calling `onShutdown`. When the listener is
- * called, the kubelet terminates its pods and stops.
+ * called, the kubelet terminates its pods and stops. `onLabStop` does the same for the requests of `lab-stop.ts`.
  */
-export function kubeletUntil(onShutdown: (listener: () => void) => void): Member {
-  return { ...kubelet, start: (context) => start(context, onShutdown) };
+export function kubeletUntil(onShutdown: Subscribe, onLabStop?: Subscribe): Member {
+  return { ...kubelet, start: (context) => start(context, { onShutdown, onLabStop }) };
 }
+
+/** If the lab has not stopped after this long, the command was interrupted, so the kubelet restarts and runs its pods again. */
+const LAB_STOP_MS = 90_000;
 
 /** How many kubelets in one process may join the cluster concurrently. With hundreds, requests would time out and be retried. */
 const JOINING_MAX = 8;
@@ -60,7 +72,7 @@ export function kubeletsInTurns(): typeof kubeletUntil {
         const { signal } = context;
         signal.throwIfAborted();
         const turn = new Pause();
-        await start(context, onShutdown, () => turn.wake());
+        await start(context, { onShutdown, onJoined: () => turn.wake() });
         // Use the real clock, because the component's own clock stops while the component is paused.
         await turn.take(realClock, TURN_MS, signal);
       }),
@@ -69,8 +81,7 @@ export function kubeletsInTurns(): typeof kubeletUntil {
 
 async function start(
   context: ComponentContext<typeof kubeletFlags>,
-  onShutdown?: (listener: () => void) => void,
-  onJoined?: () => void,
+  { onShutdown, onLabStop, onJoined }: Hooks = {},
 ) {
   const { flags, clock, log, random, metrics, signal, onStop, beforeStop, fatal } = context;
 
@@ -78,12 +89,14 @@ async function start(
   const machine = await readMachine(flags);
   const podCidr = new PodCidrFile(flags['pod-cidr-file']);
   if (flags['pod-cidr'] !== undefined) await podCidr.set(flags['pod-cidr']);
-  const runtime = await createRuntime({
+  const engine = await createRuntime({
     flags,
     clock,
     nodeName: machine.nodeName,
     podCidr: () => podCidr.cidr,
   });
+  const takesLabStop = onLabStop !== undefined && !engine.isHollow;
+  const runtime = takesLabStop ? await prepareLabStop(engine, flags['root-dir']) : engine;
   onStop(() => runtime.close());
   if (flags['require-runtime'])
     await runtime.version().catch((error: unknown) => {
@@ -108,14 +121,22 @@ async function start(
 
   // 4. The main loop. Pods keep running when the kubelet stops, unless the whole node shuts down.
   let isNodeShutdown = false;
+  let isLabStopping = false;
   beforeStop(async () => {
     const periods = shutdownPeriods(flags, isNodeShutdown);
-    if (periods.totalMs > 0) await agent.shutDown(periods);
+    if (periods.totalMs > 0 && !isLabStopping) await agent.shutDown(periods);
   });
   onShutdown?.(() => {
     isNodeShutdown = true;
     context.stop();
   });
+  if (takesLabStop)
+    onLabStop(() => {
+      isLabStopping = true;
+      const timer = clock.setTimer(LAB_STOP_MS, () => context.stop());
+      onStop(() => timer.cancel());
+      agent.stopForLab().catch((err: unknown) => logFailure(log, 'failed to stop the pods', err));
+    });
   agent.run(signal, onJoined).catch((err: unknown) => {
     if (!signal.aborted) fatal('kubelet failed', err);
   });

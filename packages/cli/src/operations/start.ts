@@ -23,7 +23,7 @@ import {
 } from '@kubelab/lab/plan';
 import { standardUmask, startProxy } from '@kubelab/lab/processes';
 import { labSite, saveFirstReady, SaveFolder } from '@kubelab/lab/saves';
-import { setStopping } from '../cluster/end-pods.ts';
+import { setStopping, stopContainersOf } from '../cluster/end-pods.ts';
 import { FailingMembers } from '../cluster/failing.ts';
 import {
   controllersReady,
@@ -87,7 +87,10 @@ async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Pro
   const sinceMs = (await driver.wake?.(report.warn)) ?? Date.now();
   await driver.clearLeftovers(lab);
   // Running members must restart after a renewal, because they would keep using their old certificates.
-  if (await renewCertificates(lab, report, sinceMs)) await driver.stopAll(lab);
+  if (await renewCertificates(lab, report, sinceMs)) {
+    await stopContainersOf(lab, plan.members);
+    await driver.stopAll(lab);
+  }
   const before = await driver.status(lab);
   await requireFreePort(lab, before);
   const failing = new FailingMembers(lab, before);

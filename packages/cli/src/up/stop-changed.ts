@@ -11,6 +11,7 @@ import {
   membersOf,
   pickSettings,
 } from '@kubelab/lab/plan';
+import { stopContainersOf } from '../cluster/end-pods.ts';
 
 /** Stops the running members that have to restart because `up` has changed the plan. */
 export async function stopChanged(lab: OpenLab, before: LabPlan): Promise<void> {
@@ -35,10 +36,13 @@ async function stopChangedParts(lab: OpenLab, before: LabPlan): Promise<void> {
   const command = (plan: LabPlan, member: MemberPlan | undefined) =>
     JSON.stringify(member && memberCommand(plan, member, { config: '', data: '' }));
   const states = await lab.driver.status(lab);
-  for (const member of before.members.toReversed()) {
-    const isSame = command(before, member) === command(lab.plan, findMember(lab.plan, member.name));
-    if (!isSame && (states.get(member.name)?.state ?? 'down') !== 'down') await lab.driver.stop(lab, member);
-  }
+  const changed = before.members.filter(
+    (member) =>
+      command(before, member) !== command(lab.plan, findMember(lab.plan, member.name)) &&
+      (states.get(member.name)?.state ?? 'down') !== 'down',
+  );
+  await stopContainersOf(lab, changed);
+  for (const member of changed.toReversed()) await lab.driver.stop(lab, member);
 }
 
 /** Stops the load balancer if the nodes' published ports have changed, because it only reads them at startup. */

@@ -13,6 +13,7 @@ import type { PodDeps, PodManagerDeps } from './deps.ts';
 import { runPleg } from './pleg.ts';
 import { PodWorker } from './pod-worker.ts';
 import { ServiceVariables } from './service-variables.ts';
+import { stopContainers } from './stop-pod.ts';
 
 const RELIST_MS = 10_000;
 
@@ -32,6 +33,7 @@ export class PodManager {
   #static: ReadonlyMap<string, PodObject> = new Map();
   /** Whether the next relist should look for the leftovers of old pods again. */
   #needsCleanUp = false;
+  #isFrozen = false;
 
   constructor(deps: PodManagerDeps) {
     const { flags, informers, nodeName } = deps;
@@ -99,10 +101,23 @@ export class PodManager {
       },
       signal,
     );
+    this.freeze();
+  }
+
+  /** Stops managing pods for good. Their containers keep running, and their statuses stay as they are. */
+  freeze(): void {
+    this.#isFrozen = true;
     this.#known = undefined;
     this.#deps.mirrors.stop();
     this.#deps.statuses.stop();
     for (const worker of this.#workers.values()) worker.stop();
+  }
+
+  /** Stops a pod's containers after `freeze`. A pod that is being deleted has already run its preStop hooks. */
+  stopContainers(pod: PodObject, runtime: PodRuntime, graceSeconds: number): Promise<void> {
+    const isEnding = pod.metadata.deletionTimestamp !== undefined;
+    const withHooks = isEnding ? { ...pod, spec: { containers: [] } } : pod;
+    return stopContainers(this.#deps, withHooks, runtime, graceSeconds).done;
   }
 
   #onRuntimeUp(version: string, listing: PodListing, runtimeFeatures: EngineFeatures): void {
@@ -115,7 +130,7 @@ export class PodManager {
   }
 
   #setRuntime(runtimeVersion: string | undefined, known: Map<string, PodRuntime> | undefined): void {
-    this.#known = known;
+    this.#known = this.#isFrozen ? undefined : known;
     this.#deps.workers.isRuntimeUp = known !== undefined;
     this.#deps.reporter.update({ runtimeVersion });
   }
