@@ -63,6 +63,7 @@ export function createKubelet(options: KubeletOptions): Kubelet {
     objects,
     sources: context.imageSources,
     records: pullRecords(context),
+    credentialFolders: runtime.isHollow ? [] : [...new Set([flags['root-dir'], flags['plugin-dir']])],
   });
   const volumes = nodeVolumes({ ...context, objects, tokens, images, parts });
   const cgroups = podCgroups(context);

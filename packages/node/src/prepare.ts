@@ -58,7 +58,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   const plugins = join(flags['data-dir'], 'plugins');
   // Their manifests mount these folders with `type: Directory`, before any volume exists.
   for (const name of ['pods', 'plugins']) await mkdir(join(plugins, name), { recursive: true });
-  await bind(plugins, PLUGIN_DIR).catch((error: unknown) => {
+  await bind(plugins, PLUGIN_DIR, '--rbind').catch((error: unknown) => {
     log.error('could not mount /var/lib/kubelet, which volume drivers need', { err: errorMessage(error) });
   });
   if (flags.init !== 'systemd')
@@ -155,11 +155,11 @@ export async function placeMounts(mounts: readonly NodeMount[]): Promise<void> {
   }
 }
 
-export async function bind(source: string, target: string): Promise<void> {
+export async function bind(source: string, target: string, how = '--bind'): Promise<void> {
   const isFolder = (await stat(source)).isDirectory();
   await mkdir(isFolder ? target : dirname(target), { recursive: true });
   if (!pathExists(target)) await writeFile(target, '');
-  await run('mount', ['--bind', source, target]);
+  await run('mount', [how, source, target]);
 }
 
 const CGROUPS = '/sys/fs/cgroup';

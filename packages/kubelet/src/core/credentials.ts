@@ -19,6 +19,9 @@ export function parseDockerConfig(text: string): Auths {
   return config.auths ?? config;
 }
 
+/** Stands for a Secret's UID in the node's own credentials, which every pod may use. */
+export const NODE_UID = 'node';
+
 /** Registry credentials, and the UID of the Secret that contains them. */
 export interface PullSecret {
   readonly uid: string;

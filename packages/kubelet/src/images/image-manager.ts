@@ -11,6 +11,7 @@ import type { KubeletFlags } from '../flags.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { hollowPull } from '../runtime/hollow/hollow-run.ts';
 import { ImageFetcher, type ImageFetcherOptions, type Offer, type WantedImage } from './image-fetcher.ts';
+import { nodeCredentials } from './node-credentials.ts';
 
 /** An image error whose `reason` is reported as the container's waiting reason. */
 export class ImageError extends Error {
@@ -27,6 +28,8 @@ export class ImageError extends Error {
 export interface ImageManagerOptions extends ImageFetcherOptions, Pick<KubeletContext, 'event'> {
   readonly objects: ObjectStore;
   readonly flags: Pick<KubeletFlags, 'serialize-image-pulls'>;
+  /** The folders that may hold the node's own registry credentials. */
+  readonly credentialFolders?: readonly string[];
 }
 
 const PARALLEL_PULLS = 3;
@@ -189,7 +192,7 @@ export class ImageManager {
     return running as Promise<T>;
   }
 
-  /** Returns the pod's credentials for the image. */
+  /** Returns the pod's credentials for the image, followed by the node's. */
   async #secrets(pod: PodObject, image: string): Promise<PullSecret[]> {
     const names = (pod.spec.imagePullSecrets ?? []).flatMap(({ name }) => name || []);
     const namespace = pod.metadata.namespace ?? '';
@@ -206,7 +209,10 @@ export class ImageManager {
         { uid: secret.metadata.uid, auths: parseDockerConfig(Buffer.from(text, 'base64').toString('utf8')) },
       ];
     });
-    return credentialsFor(image, configs);
+    const ofNode = await nodeCredentials(image, this.#options.credentialFolders ?? [], (message) =>
+      this.#options.event(pod, 'Warning', 'FailedToRetrieveImagePullSecret', message),
+    );
+    return [...credentialsFor(image, configs), ...ofNode];
   }
 
   forget(podUid: string): void {

@@ -53,6 +53,7 @@ async function setUp(t: TestContext) {
     });
   const rotate = (name: string) =>
     client.patch(Secret, { name, namespace: 'default' }, { data: data('new') }, { type: 'merge' });
+  const events: string[] = [];
   let podCount = 0;
   /** Starts or restarts the kubelet. Returns a function that yields `ok` or the container's waiting reason. */
   const start = (changed: Partial<KubeletFlags> = {}) => {
@@ -63,7 +64,8 @@ async function setUp(t: TestContext) {
       ...shared,
       objects,
       sources: [],
-      event() {},
+      credentialFolders: [root],
+      event: (_pod, _type, _reason, message) => void events.push(message),
       records: new PullRecords(shared),
     });
     return (image: string, secret?: string, imagePullPolicy = 'IfNotPresent') => {
@@ -81,7 +83,7 @@ async function setUp(t: TestContext) {
       );
     };
   };
-  return { root, runtime, start, rotate };
+  return { root, runtime, start, rotate, events };
 }
 
 test('a private image on the node needs the Secret or the credentials that pulled it, even after a restart', async (t) => {
@@ -149,4 +151,19 @@ test('the verification policy selects the images that need no credentials', asyn
   ]);
   assert.deepEqual(await usable('NeverVerifyAllowlistedImages', 'r.test/team/*'), [false, true]);
   await assert.rejects(usable('Sometimes'), /must be one of NeverVerify/);
+});
+
+test("the node's credentials serve every pod, after the pod's own", async (t) => {
+  const { root, runtime, start, events } = await setUp(t);
+  const ensure = start();
+  const file = join(root, 'config.json');
+  writeFileSync(file, '{"auths": hunter2');
+  assert.equal(await ensure(PRIVATE), 'ErrImagePull');
+  assert.match(events.join(), /config\.json \(not a Docker configuration file\)/);
+  assert.doesNotMatch(events.join(), /hunter2/);
+  writeFileSync(file, `\uFEFF${JSON.stringify({ auths: { 'r.test': { auth: btoa('ada:right') } } })}\r\n`);
+  assert.equal(await ensure(PRIVATE, 'wrong'), 'ok');
+  assert.equal(runtime.pulls, 3);
+  rmSync(file);
+  assert.equal(await ensure(PRIVATE, undefined, 'Never'), 'ok');
 });

@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { KubeletContext } from '../context.ts';
-import type { PullSecret } from '../core/credentials.ts';
+import { NODE_UID, type PullSecret } from '../core/credentials.ts';
 import { repositoryOf } from '../core/image-names.ts';
 import { readState, writeState } from '../files.ts';
 import { choiceOf } from '../flags.ts';
@@ -87,7 +87,7 @@ export class PullRecords {
     await this.#grant(id, [EVERYONE]);
   }
 
-  /** Runs `fetch`, which pulls an image, and records the result. Without a secret, every pod may then use the image. */
+  /** Runs `fetch`, which pulls an image, and records the result. Unless a pod's Secret was needed, every pod may then use the image. */
   async record(image: string, secret: PullSecret | undefined, fetch: () => Promise<void>): Promise<void> {
     await this.#load();
     if (secret !== undefined) this.#pulling.push(image);
@@ -95,7 +95,8 @@ export class PullRecords {
       if (secret !== undefined) await this.#save(); // IMAGE-2
       await fetch();
       const info = await this.#options.runtime.imageStatus(image);
-      const keys = (secret === undefined ? [EVERYONE] : keysOf(secret)).map((key) => limitTo(image, key));
+      const isShared = secret === undefined || secret.uid === NODE_UID;
+      const keys = (isShared ? [EVERYONE] : keysOf(secret)).map((key) => limitTo(image, key));
       if (info !== undefined) await this.#grant(info.id, keys);
     } finally {
       if (secret !== undefined) {

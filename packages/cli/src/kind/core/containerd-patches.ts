@@ -53,7 +53,8 @@ export function containerdRegistries(
       hostMirrors[host === '*' ? '_default' : host] = urls;
     } else if (path === `registry.configs.${host}.tls.insecure_skip_verify` && REGISTRY_HOST.test(host)) {
       if (text === 'true') unverified.push(host);
-    } else if (path.startsWith(`registry.configs.${host}.auth.`)) ignore('use imagePullSecrets instead');
+    } else if (path.startsWith(`registry.configs.${host}.auth.`))
+      ignore('use imagePullSecrets, or mount /var/lib/kubelet/config.json');
     else ignore('kubelab has no equivalent');
   }
   // Every runtime supports mirrors of Docker Hub, but only containerd lets one serve the registry API at a path other than `/v2`.

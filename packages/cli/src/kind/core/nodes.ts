@@ -40,7 +40,6 @@ const UNUSED_PATHS: Readonly<Record<string, string>> = {
   '/var/lib/containerd': 'images are stored elsewhere',
   '/var/lib/etcd': 'etcd does not run on a node',
   '/etc/containerd/config.toml': 'kubelab generates the configuration of containerd',
-  '/var/lib/kubelet/config.json': 'the kubelet only takes credentials from imagePullSecrets',
 };
 
 const API_PORT = 6443;

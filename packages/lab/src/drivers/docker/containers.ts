@@ -279,13 +279,15 @@ export function sharedVolumeName(plan: LabPlan): string {
 
 /** Returns the arguments for the extra host mounts and published ports in the node's configuration. */
 function extras({ node }: MemberPlan, context: ContainerContext): string[] {
-  // The node mounts part of its data folder over /var/log, which would hide any mount inside /var/log. Redirect such mounts to the matching
-  // path in the data folder.
+  // The node mounts parts of its data folder over /var/log and /var/lib/kubelet, which would hide any mount inside
+  // them. Redirect such mounts to the matching path in the data folder.
   const placed = (node?.mounts ?? []).map((mount) => ({
     ...mount,
     containerPath: holdsPodLogs(mount.containerPath)
       ? mount.containerPath
-      : mount.containerPath.replace(/^\/var(?=\/log\/)/, CONTAINER_PATHS.data),
+      : mount.containerPath
+          .replace(/^\/var(?=\/log\/)/, CONTAINER_PATHS.data)
+          .replace(/^\/var\/lib\/kubelet(?=\/.)/, `${CONTAINER_PATHS.data}/plugins`),
   }));
   const mounts = bindMounts(placed, context);
   const ports = (node?.ports ?? []).flatMap((port) => [
