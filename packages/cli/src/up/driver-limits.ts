@@ -89,7 +89,7 @@ function forHollowNodes(config: LabConfig, tell: Tell): LabConfig {
     for (const { containerPort } of ports) ignore(`port ${containerPort}`, 'network');
     if (kubeProxyArgs !== undefined) ignore('KubeProxyConfiguration', 'network');
     for (const { hostPath, containerPath, isInLab } of mounts) {
-      if (isInLab === true)
+      if (isInLab === true && isWithin(hostPath, 'data/audit'))
         notices.add(
           `hollow nodes have no file system, so --${AUDIT_LOG} points to data/audit in the lab's folder`,
         );

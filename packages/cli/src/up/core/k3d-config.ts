@@ -1,9 +1,9 @@
-import type { LabConfig, NodeSettings } from '@kubelab/lab/plan';
+import { UsageError } from '@kubelab/component-base';
+import { type LabConfig, type NodeMount, type NodeSettings, SETTINGS } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
-import { splitKubeletArg, usableKubeletArgs } from '../../core/kubelet-args.ts';
-import { CONTROL_PLANE, readMount, readPort } from '../../core/node-settings.ts';
+import { CONTROL_PLANE, quantity, readMount, readPort } from '../../core/node-settings.ts';
+import { k3sClusterSettings, k3sNodeSettings } from './k3s-args.ts';
 
-const KUBELET_ARG = '--kubelet-arg=';
 /**
  * Matches a k3d node filter: `all`, `loadbalancer`, `server:*`, `agent:0,1`, `agent:0-1`, `servers:0:direct`, and the older `server[0]` and
  * `agent[0:1]`.
@@ -20,6 +20,7 @@ interface K3dNode {
 /** Converts a k3d configuration (`kind: Simple`). As in k3d, servers also run ordinary pods. Unsupported settings produce notices. Pure. */
 export function readK3dConfig(value: unknown, file: string): LabConfig {
   const notices: string[] = [];
+  const tell = (notice: string) => void notices.push(notice);
   const ignore = (fields: Fields | undefined, names: readonly string[], why: string) => {
     for (const name of names) if (fields?.raw(name) !== undefined) notices.push(`${name} is ignored: ${why}`);
   };
@@ -61,33 +62,36 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
       return { nodes: nodes.length === 0 && isBalanced ? places : nodes, value: read(text, path) };
     }) ?? [];
 
-  const mounts = filtered(fields, 'volumes', 'volume', readVolume);
+  const mounts = filtered(fields, 'volumes', 'volume', (text, path) => readVolume(text, path, tell));
   const ports = filtered(fields, 'ports', 'port', readPublished);
   const options = fields.fields('options');
   const k3s = options?.fields('k3s');
   const labels = filtered(k3s, 'nodeLabels', 'label', (text) => text.split('=', 2) as [string, string?]);
   const args = filtered(k3s, 'extraArgs', 'arg', (text) => text);
-  const isForKubelet = ({ value }: { readonly value: string }) => value.startsWith(KUBELET_ARG);
-  for (const { value } of args.filter((arg) => !isForKubelet(arg)))
-    notices.push(`${value} is ignored: kubelab does not use k3s`);
+  const runtime = options?.fields('runtime');
+  const memory = { server: readMemory(runtime, 'serversMemory'), agent: readMemory(runtime, 'agentsMemory') };
+  const forNode = <T>(node: K3dNode | undefined, entries: readonly { nodes: K3dNode[]; value: T }[]) =>
+    entries.filter((entry) => entry.nodes.some((each) => each === node)).map((entry) => entry.value);
+  const { nodeMounts, ...cluster } = k3sClusterSettings(
+    args.flatMap(({ nodes, value }) => (nodes.length > 0 ? value : [])),
+    forNode(places[0], mounts).flat(),
+    tell,
+  );
+  // k3d's load balancer forwards to all matching nodes. One is enough here, because every node serves the same ports.
+  const firstOnly = ports.map((entry) => ({ ...entry, nodes: entry.nodes.slice(0, 1) }));
   const nodes = places.map((node): NodeSettings => {
-    const forNode = <T>(entries: readonly { readonly nodes: readonly K3dNode[]; readonly value: T }[]) =>
-      entries.filter((entry) => entry.nodes.includes(node)).map((entry) => entry.value);
-    // k3d's load balancer forwards to all matching nodes. One is enough here, because every node serves the same ports.
-    const published = forNode(ports.map((entry) => ({ ...entry, nodes: entry.nodes.slice(0, 1) })));
-    const given = forNode(args.filter(isForKubelet)).map((text) =>
-      splitKubeletArg(text.slice(KUBELET_ARG.length)),
-    );
-    const kubeletExtraArgs = usableKubeletArgs(Object.fromEntries(given), (notice) =>
-      notices.push(KUBELET_ARG + notice),
-    );
+    const published = forNode(node, firstOnly).flat();
+    const mounted = [...forNode(node, mounts).flat(), ...(node === places[0] ? nodeMounts : [])];
+    const settings = k3sNodeSettings(forNode(node, args), tell);
     return {
-      ...(Object.keys(kubeletExtraArgs).length === 0 ? {} : { kubeletExtraArgs }),
+      ...settings,
       labels: {
         ...(node.role === 'server' ? { [CONTROL_PLANE]: '' } : {}),
-        ...Object.fromEntries(forNode(labels).map(([key, text = '']) => [key, text])),
+        ...Object.fromEntries(forNode(node, labels).map(([key, text = '']) => [key, text])),
+        ...settings.labels,
       },
-      ...(mounts.length === 0 ? {} : { mounts: forNode(mounts) }),
+      ...(memory[node.role] === undefined ? {} : { memory: memory[node.role] }),
+      ...(mounts.length + mounted.length === 0 ? {} : { mounts: mounted }),
       ...(published.length === 0 ? {} : { ports: published }),
     };
   });
@@ -106,7 +110,8 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
     ['registries'],
     'each lab has its own registry; configure others with "registries" in a kubelab configuration file',
   );
-  ignore(options, ['k3d', 'runtime'], 'it only applies to k3d');
+  ignore(options, ['k3d'], 'it only applies to k3d');
+  ignore(runtime, ['gpuRequest', 'hostPidMode', 'labels', 'ulimits'], 'kubelab has no equivalent');
   ignore(options, ['kubeconfig'], 'use "--merge-kubeconfig" to add the lab to ~/.kube/config');
   k3s?.end();
   options?.end();
@@ -118,6 +123,7 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
     nodes,
     apiPort: Number.isInteger(apiPort) && apiPort > 0 ? apiPort : undefined,
     apiAddress,
+    ...cluster,
     notices: [...new Set(notices)],
   };
 }
@@ -145,16 +151,42 @@ function matches(filter: string, { role, index }: K3dNode): boolean {
   return which === '*' || which.split(',').includes(String(index));
 }
 
-/** `/host/path:/path/on/node:ro` */
-function readVolume(text: string, path: string) {
-  const [hostPath = '', containerPath, mode] = text.split(':');
-  return readMount({ hostPath, containerPath, readOnly: mode === 'ro' }, path);
+/** Reads a size in Docker's units, in which `1g`, `1GB` and `1Gi` are all the same. */
+function readMemory(runtime: Fields | undefined, key: string): string | undefined {
+  const text = runtime?.text(key);
+  if (runtime === undefined || !text) return undefined;
+  const [, number, unit] = /^([\d.]+) ?(?:([kmgt])i?)?b?$/i.exec(text) ?? [];
+  const size = number === undefined ? text : `${number}${unit === undefined ? '' : `${unit.toUpperCase()}i`}`;
+  return quantity(new Fields({ [key]: size }, 'options.runtime'), key, SETTINGS.nodeMemory.minimum);
 }
 
-/** Parses a port mapping such as `127.0.0.1:8080:80/tcp`, `8080:80` or `80`. */
+/** Parses `/host/path:/path/on/node:ro`. As in Docker, a plain name stands for a volume, which the lab's folder holds. */
+function readVolume(text: string, path: string, tell: (notice: string) => void): NodeMount[] {
+  const [hostPath = '', containerPath, modes = ''] = text.split(':');
+  const target = containerPath ?? hostPath;
+  if (/^(\/(var\/lib|etc)\/rancher\/k3s\b|k3s-)/.test(target))
+    tell(`the mount ${target} has no effect on the cluster: kubelab does not use k3s`);
+  // Names such as `k3s-manifests` are k3d's abbreviations for k3s's folders.
+  if (target.startsWith('k3s-')) return [];
+  const mount = readMount({ hostPath, containerPath, readOnly: modes.split(',').includes('ro') }, path);
+  if (!/^[a-z\d][\w.-]*$/i.test(hostPath)) return [mount];
+  tell(`the volume ${hostPath} is not a Docker volume: it starts empty, and is deleted with the lab`);
+  return [{ ...mount, hostPath: `data/named-volumes/${hostPath}`, isInLab: true }];
+}
+
+/** Parses a port mapping such as `127.0.0.1:8080:80/tcp`, `8080:80`, `80` or `8080-8082:30080-30082`. */
 function readPublished(text: string, path: string) {
   const [places = '', protocol = 'tcp'] = text.split('/');
-  const [containerPort, hostPort, listenAddress] = places.split(':').toReversed();
-  const ports = { containerPort: Number(containerPort), hostPort: Number(hostPort ?? 0) };
-  return readPort({ ...ports, listenAddress, protocol: protocol.toUpperCase() }, path);
+  const [onNode = '', onHost, listenAddress] = places.split(':').toReversed();
+  const ends = (range = '0') => [range.split('-')[0], range.split('-').at(-1)].map(Number);
+  const [[first = 0, last = 0], [hostFirst = 0, hostLast = 0]] = [ends(onNode), ends(onHost)];
+  const at = (offset: number) => {
+    const ports = { containerPort: first + offset, hostPort: hostFirst === 0 ? 0 : hostFirst + offset };
+    return readPort({ ...ports, listenAddress, protocol: protocol.toUpperCase() }, path);
+  };
+  // This also rejects invalid numbers, and a range that ends beyond the last port.
+  at(last - first);
+  if (last < first || (hostFirst !== 0 && hostLast - hostFirst !== last - first))
+    throw new UsageError(`${path}: the port ranges in "${text}" must be ascending and equally long`);
+  return Array.from({ length: last - first + 1 }, (_, offset) => at(offset));
 }

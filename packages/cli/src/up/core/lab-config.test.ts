@@ -201,6 +201,92 @@ suite("k3d's configuration files", () => {
     ]);
   });
 
+  const withArgs = (args: readonly string[], more = '') =>
+    read(
+      `{kind: Simple, ${more} options: {k3s: {extraArgs: ${JSON.stringify(args.map((arg) => ({ arg })))}}}}`,
+    );
+
+  test('k3s arguments become the flags of components, and the settings of nodes and the network', () => {
+    const config = withArgs(
+      [
+        '--kube-apiserver-arg=service-node-port-range=80-40000',
+        '--kube-apiserver-arg audit-policy-file=/etc/audit/policy.yaml',
+        '--kube-controller-manager-arg=--node-monitor-grace-period=20s',
+        '--kube-scheduler-arg=leader-elect=false',
+        '--kube-proxy-arg=proxy-mode=iptables',
+        '--kube-proxy-arg=metrics-bind-address=127.0.0.1',
+        '--kube-proxy-arg=oom-score-adj=1',
+        '--node-taint=a=b:NoSchedule',
+        '--node-label=disk=ssd',
+        '--tls-san=api.test,127.0.0.1',
+        '--cluster-cidr=10.42.0.0/16',
+        '--flannel-backend=none',
+        '--disable=traefik',
+      ],
+      'volumes: [{volume: "/src/audit:/etc/audit"}],',
+    );
+    assert.deepEqual(config.extraArgs, {
+      apiserver: { 'service-node-port-range': '80-40000', 'audit-policy-file': '/etc/audit/policy.yaml' },
+      scheduler: { 'leader-elect': 'false' },
+      'controller-manager': { 'node-monitor-grace-period': '20s' },
+    });
+    assert.equal(config.componentMounts?.apiserver?.[0]?.hostPath, '/src/audit');
+    const { proxyMode, certSans, network, cni, nodes: [node] = [] } = config;
+    assert.deepEqual(
+      [proxyMode, certSans, network?.podSubnet, cni],
+      ['iptables', ['api.test'], '10.42.0.0/16', 'none'],
+    );
+    assert.deepEqual(
+      [node?.taints, node?.labels?.['disk'], node?.kubeProxyArgs],
+      [['a=b:NoSchedule'], 'ssd', { 'metrics-bind-address': '127.0.0.1:10249' }],
+    );
+    assert.deepEqual(config.notices, [
+      '--disable=traefik is ignored: kubelab does not use k3s',
+      '--kube-proxy-arg=oom-score-adj is ignored: kubelab has no equivalent',
+    ]);
+  });
+
+  test('a k3s argument that is invalid, or restricts access in an unknown way, is rejected', () => {
+    for (const [arg, message] of Object.entries({
+      '--kube-apiserver-arg=authorization-new=x': /--kube-apiserver-arg=authorization-new: .*less restricted/,
+      '--kube-apiserver-arg=audit-policy-file=/none': /\/none is not mounted/,
+      '--kube-proxy-arg=proxy-mode=fast': /--kube-proxy-arg=proxy-mode: expected one of/,
+      '--node-taint=db': /expected key=value:Effect/,
+      '--service-cidr=ten': /expected a CIDR/,
+    }))
+      assert.throws(() => withArgs([arg]), message);
+  });
+
+  test("k3d's memory limits, named volumes and port ranges apply to the nodes", () => {
+    const { nodes = [], notices } = read(`
+      kind: Simple
+      agents: 1
+      volumes: [{volume: "services:/srv:ro,z"}, {volume: "./charts:k3s-manifests"}]
+      ports: [{port: "8080-8081:30080-30081"}]
+      options: {runtime: {serversMemory: 2g, agentsMemory: "512MiB"}}
+    `);
+    assert.deepEqual(
+      nodes.map(({ memory }) => memory),
+      ['2Gi', '512Mi'],
+    );
+    assert.deepEqual(nodes[1]?.mounts, [
+      { hostPath: 'data/named-volumes/services', isInLab: true, containerPath: '/srv', readOnly: true },
+    ]);
+    assert.deepEqual(
+      nodes[0]?.ports?.map(({ hostPort, containerPort }) => `${hostPort}:${containerPort}`),
+      ['8080:30080', '8081:30081'],
+    );
+    assert.match(
+      notices.join('\n'),
+      /^the volume services is not a Docker .*\nthe mount k3s-manifests has no effect/,
+    );
+    assert.throws(
+      () => read('{kind: Simple, options: {runtime: {serversMemory: 1m}}}'),
+      /serversMemory: .*128Mi/,
+    );
+    assert.throws(() => read('{kind: Simple, ports: [{port: "1-3:80-81"}]}'), /equally long/);
+  });
+
   test('environment variables are expanded only in k3d files', () => {
     assert.deepEqual(expandK3dVariables(`kind: Simple\nname: $A-\${A}$B`, { A: 'x' }), {
       text: 'kind: Simple\nname: x-x',

@@ -3,7 +3,7 @@ import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { type NodeMount, type Part, PARTS } from '@kubelab/lab/plan';
 import { componentFlag } from './component-flags.ts';
 import { always, type Comparison, ignored, NO_EQUIVALENT, type Rule, translate } from './settings.ts';
-import { type ComponentFlag, mountFiles, readVolumes } from './volumes.ts';
+import { type ComponentFlag, mountComponentFiles, readVolumes } from './volumes.ts';
 
 /** The path of each component's section in a ClusterConfiguration. */
 export const SECTIONS: Readonly<Record<Part, string>> = {
@@ -15,6 +15,13 @@ export const SECTIONS: Readonly<Record<Part, string>> = {
 
 const NO_IMAGES = ignored(`the cluster runs kubelab's own components of Kubernetes ${KUBERNETES_VERSION}`);
 const HOST_NAME = /^[\w*]([\w.-]*\w)?$|^[\da-f:]*:[\da-f:.]+$/i;
+
+/** Returns the names to add to the API server's certificate. */
+export function extraNames(given: readonly string[], fail: (why: string) => never): string[] {
+  const names = given.filter((name) => !['', 'localhost', '127.0.0.1'].includes(name));
+  const wrong = names.find((name) => !HOST_NAME.test(name));
+  return wrong === undefined ? names : fail(`"${wrong}" is not a DNS name or an IP address`);
+}
 
 /** Translates a ClusterConfiguration into lab settings. `extraMounts` are the mounts of the first control plane node. */
 export function clusterSettings(comparison: Comparison, extraMounts: readonly NodeMount[]) {
@@ -31,10 +38,7 @@ export function clusterSettings(comparison: Comparison, extraMounts: readonly No
     'networking.serviceSubnet': ofNetwork,
     'networking.dnsDomain': ofNetwork,
     'apiServer.certSANs'(setting) {
-      const names = setting.list.map(String).filter((name) => !['', 'localhost', '127.0.0.1'].includes(name));
-      const wrong = names.find((name) => !HOST_NAME.test(name));
-      if (wrong !== undefined) setting.fail(`"${wrong}" is not a DNS name or an IP address`);
-      certSans.push(...names);
+      certSans.push(...extraNames(setting.list.map(String), (why) => setting.fail(why)));
     },
     'dns.disabled': skips('addon/coredns'),
     'proxy.disabled': skips('addon/kube-proxy'),
@@ -56,21 +60,10 @@ export function clusterSettings(comparison: Comparison, extraMounts: readonly No
   }
   translate('ClusterConfiguration', comparison, rules);
 
-  const mounted = parts
-    .map(({ part, flags, volumes }) => ({ part, ...mountFiles(part, flags, volumes, extraMounts) }))
-    .filter(({ args }) => Object.keys(args).length > 0);
-  const withFiles = mounted.filter(({ mounts }) => mounts !== undefined);
   return {
     network,
     skippedPhases,
-    /** Additional mounts for the first control plane node. */
-    nodeMounts: mounted.flatMap(({ nodeMounts }) => nodeMounts),
     ...(certSans.length > 0 && { certSans }),
-    ...(mounted.length > 0 && {
-      extraArgs: Object.fromEntries(mounted.map(({ part, args }) => [part, args])),
-    }),
-    ...(withFiles.length > 0 && {
-      componentMounts: Object.fromEntries(withFiles.map(({ part, mounts }) => [part, mounts])),
-    }),
+    ...mountComponentFiles(parts, extraMounts),
   };
 }

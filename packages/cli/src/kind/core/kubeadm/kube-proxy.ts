@@ -1,7 +1,7 @@
 /** Translates a KubeProxyConfiguration. Pure. */
 import { parseDuration } from '@kubelab/component-base/duration';
 import { IPVS_SCHEDULERS } from '@kubelab/kube-proxy/mode-names';
-import { type Comparison, NO_EFFECT, type Rule, translate } from './settings.ts';
+import { type Comparison, NO_EFFECT, type Rule, type Rules, translate } from './settings.ts';
 
 export const KIND_PROXY_MODES = ['iptables', 'ipvs', 'nftables'] as const;
 
@@ -13,6 +13,11 @@ export interface ProxySettings {
 }
 
 export function proxySettings(comparison: Comparison): ProxySettings {
+  return proxySettingsBy((rules) => translate('KubeProxyConfiguration', comparison, rules));
+}
+
+/** `apply` gets the rule for each field, and calls those of the fields that are set. */
+export function proxySettingsBy(apply: (rules: Rules) => void): ProxySettings {
   const settings: ProxySettings = { args: {} };
   const oneOf =
     (field: 'mode' | 'ipvsScheduler', values: readonly string[]): Rule =>
@@ -35,7 +40,7 @@ export function proxySettings(comparison: Comparison): ProxySettings {
       if (parseDuration(setting.text) === undefined) setting.fail('expected a duration such as 1h');
       settings.args[flag] = setting.text;
     };
-  translate('KubeProxyConfiguration', comparison, {
+  apply({
     mode: oneOf('mode', KIND_PROXY_MODES),
     'ipvs.scheduler': oneOf('ipvsScheduler', IPVS_SCHEDULERS),
     metricsBindAddress: address('metrics-bind-address', 10_249),

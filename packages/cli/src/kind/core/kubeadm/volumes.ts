@@ -69,11 +69,32 @@ export interface ComponentFlag {
   readonly value: string;
 }
 
+/** Returns the components' flags and mounts. `extraMounts` are the mounts of the first control plane node. */
+export function mountComponentFiles(
+  parts: readonly { part: Part; flags: readonly ComponentFlag[]; volumes: readonly NodeMount[] }[],
+  extraMounts: readonly NodeMount[],
+) {
+  const mounted = parts
+    .map(({ part, flags, volumes }) => ({ part, ...mountFiles(part, flags, volumes, extraMounts) }))
+    .filter(({ args }) => Object.keys(args).length > 0);
+  const withFiles = mounted.filter(({ mounts }) => mounts !== undefined);
+  return {
+    /** Additional mounts for the first control plane node. */
+    nodeMounts: mounted.flatMap(({ nodeMounts }) => nodeMounts),
+    ...(mounted.length > 0 && {
+      extraArgs: Object.fromEntries(mounted.map(({ part, args }) => [part, args])),
+    }),
+    ...(withFiles.length > 0 && {
+      componentMounts: Object.fromEntries(withFiles.map(({ part, mounts }) => [part, mounts])),
+    }),
+  };
+}
+
 /**
  * Returns the mounts for the files that a component's flags refer to. Throws a usage error if such a file would be missing even in a real
  * kind cluster.
  */
-export function mountFiles(
+function mountFiles(
   part: Part,
   flags: readonly ComponentFlag[],
   extraVolumes: readonly NodeMount[],
@@ -118,7 +139,7 @@ function throughVolumes(volumes: readonly NodeMount[], extraMounts: readonly Nod
   const mounts = volumes.flatMap(({ hostPath: onNode, containerPath: inPod, readOnly }) => {
     const inner = extraMounts.filter(({ containerPath }) => isWithin(containerPath, onNode));
     return [mountAt(extraMounts, onNode) ?? [], inner].flat().map((mount) => ({
-      hostPath: mount.hostPath,
+      ...mount,
       containerPath: posix.resolve('/', inPod, posix.relative(onNode, mount.containerPath)),
       readOnly: readOnly || mount.readOnly,
     }));
