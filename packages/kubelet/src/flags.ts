@@ -392,6 +392,13 @@ export const kubeletFlags = {
     field: 'evictionPressureTransitionPeriod',
     description: 'how long the Node keeps a pressure condition after the pressure has ended',
   },
+  'single-process-oom-kill': {
+    type: 'boolean',
+    default: false,
+    field: 'singleProcessOOMKill',
+    description:
+      'on cgroup v2, let an OOM kill end one process instead of the whole container, as on cgroup v1',
+  },
   'shutdown-grace-period': {
     type: 'duration',
     default: 0,
