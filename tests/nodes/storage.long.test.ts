@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
+import { reserveEngine, startEngine } from '../support/engine.ts';
 import { installedKubectls, ROOT, TestLab } from '../support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
 
@@ -151,5 +152,58 @@ spec: {attachRequired: false}`);
     } finally {
       driver.kill();
     }
+  });
+});
+
+const IMAGE_FILE = '/var/disk.img';
+const LOCAL_IMAGE = `
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: image}
+spec:
+  capacity: {storage: 16Mi}
+  accessModes: [ReadWriteOnce]
+  storageClassName: local
+  local: {path: ${IMAGE_FILE}}
+  nodeAffinity:
+    required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/os, operator: Exists}]}]}
+---`;
+
+// Such a node has none of the machine's device files.
+suite('volumes on a node that is a container', { skip: unavailable() || (await reserveEngine()) }, () => {
+  const lab = new TestLab('storage-docker');
+  lab.kubectlPath = kubectl ?? 'kubectl';
+  let stopEngine = () => Promise.resolve();
+  before(async () => void (stopEngine = await startEngine()));
+  after(() => lab.remove().finally(stopEngine));
+
+  test('block volumes, disk images and the built-in classes work', async () => {
+    await lab.ok(['up', '--light', '--timings', 'kubernetes', '--driver', 'docker'], { timeoutMs: 900_000 });
+    await writeTestImage(join(lab.home, 'web.tar'), busybox ?? '');
+    await lab.ok(['load', join(lab.home, 'web.tar')], { timeoutMs: 300_000 });
+    await lab.ok(['shell', 'node-1', '--', 'truncate', '--size=16M', IMAGE_FILE]);
+    const mounted = { image: 'local', folder: 'standard', common: 'shared' };
+    const manifests = Object.entries(mounted).map(
+      ([name, storageClass]) =>
+        claim(name, 'Filesystem', storageClass, '16Mi') +
+        pod(name, 'volumeMounts: [{name: v, mountPath: /v}]'),
+    );
+    const input = [
+      LOCAL_IMAGE,
+      claim('raw', 'Block', 'standard', '8Mi'),
+      pod('raw', AS_DEVICE),
+      ...manifests,
+    ].join('');
+    await lab.kubectlOk(['apply', '-f', '-'], { input });
+    await lab.kubectlOk(['wait', '--for=condition=Ready', 'pods', '--all', '--timeout=240s'], {
+      timeoutMs: 250_000,
+    });
+    const inPod = (name: string, script: string) => lab.kubectlOk(['exec', name, '--', 'sh', '-c', script]);
+    assert.equal(Number(await inPod('raw', 'blockdev --getsize64 /dev/disk')), 8 * 1024 ** 2);
+    assert.match(await inPod('image', 'grep " /v " /proc/mounts'), /^\/dev\/loop\d+ \/v ext4/);
+    for (const name of Object.keys(mounted))
+      assert.equal(await inPod(name, 'echo ok >/v/f; cat /v/f'), 'ok\n');
+    // Deleting the pods and claims detaches their loop devices, which belong to the machine.
+    await lab.kubectlOk(['delete', 'pods,pvc', '--all'], { timeoutMs: WAIT_MS });
   });
 });

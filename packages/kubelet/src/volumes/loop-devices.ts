@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, must } from '@kubelab/component-base';
 import { expecting, ifMissing } from '@kubelab/component-base/errors';
 import { runCommand } from '../machine/commands.ts';
 import { isInUserNamespace } from '../machine/user-namespace.ts';
 import { VolumeError } from './volume-error.ts';
 
 const LOOP_MAJOR = 7;
+const CONTROL = '/dev/loop-control';
 /** Attaching is retried, because another node on the same machine can take the free loop device first. */
 const ATTEMPTS_MAX = 5;
 const DEVICES = '/sys/block';
@@ -16,9 +17,9 @@ export async function loopDevice(file: string): Promise<string> {
   try {
     const device = await loopOf(file);
     if (device !== undefined) return device;
+    if (!existsSync(CONTROL)) await runCommand('mknod', ['-m', '0660', CONTROL, 'c', '10', '237']);
     for (let attempt = 1; ; attempt++) {
-      const free = (await runCommand('losetup', ['--find'])).trim();
-      await makeNode(free);
+      const free = must(await deviceIn(await runCommand('losetup', ['--find'])), 'losetup names a device');
       try {
         await runCommand('losetup', [free, file]);
         return free;
@@ -38,7 +39,14 @@ export async function loopDevice(file: string): Promise<string> {
 /** Returns the loop device that the file is attached to, if any. */
 export async function loopOf(file: string): Promise<string | undefined> {
   const listed = await runCommand('losetup', ['--noheadings', '--output', 'NAME', '--associated', file]);
-  return listed.split('\n')[0]?.trim() || undefined;
+  return deviceIn(listed);
+}
+
+/** Returns the first device in losetup's output, and creates its file. losetup appends a remark if that is missing. */
+async function deviceIn(output: string): Promise<string | undefined> {
+  const device = /\S+/.exec(output)?.[0];
+  if (device !== undefined) await makeNode(device);
+  return device;
 }
 
 /** Makes a loop device take the current size of its file. Does nothing for any other path. */
@@ -64,6 +72,8 @@ export async function detachLoops(isOurs: (file: string) => boolean): Promise<vo
     const file = await readFile(`${DEVICES}/${name}/loop/backing_file`, 'utf8').catch(
       expecting('ENOENT', 'ENODEV', 'ENXIO'),
     );
-    if (file !== undefined && isOurs(file.trim())) await runCommand('losetup', ['--detach', `/dev/${name}`]);
+    if (file === undefined || !isOurs(file.trim())) continue;
+    await makeNode(`/dev/${name}`);
+    await runCommand('losetup', ['--detach', `/dev/${name}`]);
   }
 }
