@@ -36,6 +36,8 @@ function download({ spec, integrity }, path) {
       draft,
       '--prefer-offline',
       '--no-dry-run',
+      // npm runs in the project for the sake of its .npmrc, but must ignore that it asks for another package manager.
+      '--force',
       '--loglevel=error',
     );
     const archive = `${draft}/${fs.readdirSync(draft)[0]}`;
