@@ -6,17 +6,34 @@
 const [major, minor] = process.versions.node.split('.').map(Number);
 const [cache, mode] = process.argv.slice(2);
 
-function ownNode() {
+function ownNode({ isOptional = false } = {}) {
   const { statSync } = require('node:fs');
   const machine = `${process.platform}-${process.arch}`;
   const build = require('./node-builds.json')[machine];
+  if (build === undefined && isOptional) return process.execPath;
   if (build === undefined) throw new Error(`npm has no build for ${machine}`);
   const path = require('node:path').resolve(cache, build.spec, 'node');
   if (statSync(path, { throwIfNoEntry: false }) !== undefined) return path;
+  const hasTried = statSync(require('node:path').dirname(path), { throwIfNoEntry: false }) !== undefined;
+  if (isOptional && (hasTried || mode === '--no-download')) return process.execPath;
   if (mode === '--no-download') process.exit(1);
   process.stderr.write(`kubelab: downloading ${build.spec} into ${cache}\n`);
   download(build, path);
   return path;
+}
+
+/**
+ * A distribution's Node.js is a shared library that loads further files, so it does not run in the toolbox image.
+ * All else works with it, so it is used if the download has failed once.
+ */
+function portableNode() {
+  if (process.platform !== 'linux' || !process.config.variables.node_shared) return process.execPath;
+  try {
+    return ownNode({ isOptional: true });
+  } catch (error) {
+    process.stderr.write(`kubelab: continuing with ${process.execPath}: ${error.message}\n`);
+    return process.execPath;
+  }
 }
 
 /** The program gets its name only when it is complete, so interrupted and concurrent downloads do no harm. */
@@ -54,7 +71,7 @@ function download({ spec, integrity }, path) {
 }
 
 try {
-  process.stdout.write(major > 24 || (major === 24 && minor >= 12) ? process.execPath : ownNode());
+  process.stdout.write(major > 24 || (major === 24 && minor >= 12) ? portableNode() : ownNode());
 } catch (error) {
   process.stderr.write(
     `kubelab: could not install Node.js 24: ${error.message}\n` +

@@ -7,6 +7,7 @@ import {
   mkdtempDisposableSync,
   readdirSync,
   readFileSync,
+  rmSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -41,4 +42,15 @@ test('an old Node.js downloads a new one once, and keeps nothing from a failed o
   assert.deepEqual(readdirSync(at('cache/node@24')), []);
   assert.equal(findWith('cp node.tgz "$4"').stdout, at('cache/node@24/node'));
   assert.equal(findWith('exit 1').stdout, at('cache/node@24/node'));
+
+  // A Linux distribution's build is replaced too, but is good enough if that has failed.
+  if (process.platform !== 'linux') return;
+  writeFileSync(
+    at('old.cjs'),
+    "Object.defineProperty(process, 'config', { value: { variables: { node_shared: true } } })",
+  );
+  assert.equal(findWith('exit 1').stdout, at('cache/node@24/node'));
+  rmSync(at('cache'), { recursive: true });
+  assert.equal(findWith('exit 1').stdout, process.execPath);
+  assert.equal(findWith('cp node.tgz "$4"').stdout, process.execPath);
 });
