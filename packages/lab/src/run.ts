@@ -39,11 +39,24 @@ export function areChildrenShielded(): boolean {
   return shieldCount > 0;
 }
 
+/**
+ * Returns the environment with messages in English, because kubelab reads those of other programs. The character
+ * set stays, so that file names are not escaped.
+ */
+export function inEnglish(env: NodeJS.ProcessEnv = process.env): NodeJS.ProcessEnv {
+  const { LC_ALL: all, ...rest } = env;
+  return { ...rest, ...(all && { LC_CTYPE: all }), LC_MESSAGES: 'C' };
+}
+
 /** Runs a program to completion and returns its stdout as text. Throws `CommandError` if it fails or exceeds the timeout. */
 export function run(words: readonly string[], input?: string, timeoutMs?: number): Promise<string> {
   const [command = '', ...args] = words;
   return new Promise((resolve, reject) => {
-    const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'pipe'], detached: areChildrenShielded() });
+    const child = spawn(command, args, {
+      stdio: ['pipe', 'pipe', 'pipe'],
+      detached: areChildrenShielded(),
+      env: inEnglish(),
+    });
     let isTimeout = false;
     const expire = () => {
       isTimeout = true;
@@ -110,7 +123,7 @@ export async function runHere([command = '', ...args]: readonly string[]): Promi
 
 /** Runs a program and returns its stdout and stderr as one stream. Destroying the stream kills the program. */
 export function outputOf([command = '', ...args]: readonly string[]): Readable {
-  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], env: inEnglish() });
   const output = new PassThrough();
   child.once('error', (error) => output.destroy(error));
   child.stdout.pipe(output, { end: false });

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn as spawnChild } from 'node:child_process';
 import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { attempt } from '@kubelab/component-base';
 import { hasCode } from '../files.ts';
+import { inEnglish } from '../run.ts';
 import { setFrozen } from './cgroups.ts';
 import type { ProcessSpec, RunningProcess } from './process-manager.ts';
 
@@ -19,7 +20,7 @@ export function spawnProcess(
     argv0: spec.argv0,
     detached: spec.sharesGroup !== true,
     stdio: ['ignore', log, log, ...(onMessage === undefined ? [] : ['ipc' as const])],
-    env: { ...process.env, ...spec.env },
+    env: { ...inEnglish(), ...spec.env },
   });
   if (typeof log === 'number') closeSync(log);
   if (onMessage !== undefined) child.on('message', onMessage);
@@ -93,7 +94,7 @@ export function spawnDetached(
   logFile: string,
 ): ChildProcess {
   const log = openSync(logFile, 'a', 0o600);
-  const child = spawnChild(command, args, { detached: true, stdio: ['ignore', log, log] });
+  const child = spawnChild(command, args, { detached: true, stdio: ['ignore', log, log], env: inEnglish() });
   child.unref();
   return child;
 }
