@@ -158,7 +158,7 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
     ['--restart', 'unless-stopped', '--stop-timeout', '20'],
     ['--log-driver', 'json-file'],
     Object.entries(LOG_LIMITS).flatMap(([name, value]) => ['--log-opt', `${name}=${value}`]),
-    sharing.flatMap((each) => ['--volume', `${context.config(each.name)}:${containerPaths(each).config}:ro`]),
+    sharing.flatMap((each) => ownFolder(context.config(each.name), containerPaths(each).config, 'readonly')),
     bindMounts(
       sharing.flatMap(({ kind }) => componentMounts(plan, kind)),
       context,
@@ -172,7 +172,7 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
     case 'etcd':
       return [...words, ...dataVolume(plan, member, context), context.image, ...command];
     case 'images':
-      words.push('--volume', `${context.images}:${CONTAINER_PATHS.data}`);
+      words.push(...ownFolder(context.images, CONTAINER_PATHS.data));
       words.push('--volume', `${context.socket}:/var/run/docker.sock`);
       return [...words, context.image, ...command];
     case 'node': {
@@ -232,10 +232,10 @@ function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext)
   if (members.length === 0) return [];
   return [
     ['--label', `${LABELS.hosted}=${members.map(({ name }) => name).join(',')}`],
-    ['--volume', `${context.manifests(node.name)}:${NODE_MANIFESTS}`],
+    ownFolder(context.manifests(node.name), NODE_MANIFESTS),
     ...members.flatMap((member) => [
       ['--network-alias', member.name],
-      ['--volume', `${context.config(member.name)}:${HOSTED_PATHS.config(member.name)}:ro`],
+      ownFolder(context.config(member.name), HOSTED_PATHS.config(member.name), 'readonly'),
       publishedPorts(member),
       member.kind === 'etcd'
         ? volumeMount(dataVolumeName(plan, member), HOSTED_PATHS.data, context.labels)
@@ -295,6 +295,14 @@ function extras({ node }: MemberPlan, context: ContainerContext): string[] {
     `${port.listenAddress}:${port.hostPort}:${port.containerPort}/${port.protocol.toLowerCase()}`,
   ]);
   return [...mounts, ...ports];
+}
+
+/** Mounts a part of the lab's folder. With `--volume`, the engine would recreate a deleted folder, owned by root. */
+function ownFolder(source: string, target: string, ...options: 'readonly'[]): string[] {
+  // The value is a line of CSV.
+  const field = `source=${source}`;
+  const quoted = field.includes('"') ? `"${field.replaceAll('"', '""')}"` : field;
+  return ['--mount', ['type=bind', quoted, `target=${target}`, ...options].join(',')];
 }
 
 /** Removes duplicate mounts, which the engine would reject. Members that share a container may have the same mount. */

@@ -135,6 +135,11 @@ export class DockerDriver implements Driver {
         : undefined,
       ...(await engineKind()),
     };
+    // The engine does not create the lab's folders that containers mount.
+    const mounted = plan.members.flatMap(({ name, host }) =>
+      [context.config(name), host === undefined ? [] : context.manifests(host)].flat(),
+    );
+    for (const path of [context.images, ...mounted]) await mkdir(path, { recursive: true });
     const containers = await containersOf(plan);
     const onePerContainer = new Map(members.map((member) => [containerName(plan, member), member])).values();
     // All members can start at once, because each one waits for the members that it depends on.
