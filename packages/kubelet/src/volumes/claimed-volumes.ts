@@ -1,5 +1,6 @@
 import { nodeSelectorMatcher, type PersistentVolume, storageCapacity } from '@kubelab/api';
 import { pathExists } from '@kubelab/component-base/path-exists';
+import type { Logger } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import { type NodeObject, podContainers, type PodObject, type VolumeSpec } from '../core/types.ts';
 import type { BlockDevices } from './block-devices.ts';
@@ -19,6 +20,7 @@ import { pluginName } from './volume-metrics.ts';
 export interface ClaimedVolumesOptions extends Pick<KubeletContext, 'client' | 'event'> {
   /** Returns this node, or undefined if it is not registered. */
   readonly node?: () => NodeObject | undefined;
+  readonly log?: Logger;
   readonly guard: HostPathGuard;
   readonly nfs: NfsVolumes;
   readonly localDevices: LocalDevices;
@@ -101,7 +103,7 @@ async function setUpSource(
     : await pathOf(bound.volume, options.guard);
   // Apply the pod's fsGroup to local volumes only. The ownership of a hostPath volume is never changed.
   if (groupId !== undefined && local !== undefined && !isBlock)
-    await takeOwnership(path, groupId, fsGroupChangePolicy);
+    await takeOwnership(path, groupId, fsGroupChangePolicy, options.log);
   const type = local === undefined ? (hostPath?.type ?? '') : 'Directory';
   const prepared = await asDevice(path);
   const canGrow = local !== undefined && !isReadOnly;

@@ -46,6 +46,7 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     replaceHostPath: runtime.isHollow ? emptyFolder : undefined,
     rootDir,
     client,
+    log,
     clock: deps.clock,
     metrics: deps.metrics,
     event: deps.event,

@@ -1,6 +1,7 @@
 import { chmodSync, chownSync } from 'node:fs';
 import { chmod, lchown, lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Logger } from '@kubelab/component-base';
 import { podContainers, type PodObject } from '../core/types.ts';
 
 const READ_WRITE = 0o660;
@@ -32,15 +33,19 @@ export function setFolderMode(folder: string, mode: number, groupId: number | un
 /**
  * Applies the pod's fsGroup to a volume: the owner and the group may read and write all files, and new files
  * inherit the group. With `OnRootMismatch`, nothing is done if the volume's root already has the right group
- * and permissions. Upstream: `volume/volume_linux.go`.
+ * and permissions. A change that the file system refuses is only logged, because shared folders and NFS
+ * often do not allow it. Upstream: `volume/volume_linux.go`.
  */
 export async function takeOwnership(
   folder: string,
   groupId: number,
   policy: string | undefined,
+  log: Logger | undefined,
 ): Promise<void> {
   if (policy === 'OnRootMismatch' && (await isOwned(folder, groupId))) return;
-  await takeOne(folder, groupId);
+  let refusal: unknown;
+  await takeOne(folder, groupId, (error) => void (refusal ??= error));
+  if (refusal !== undefined) log?.warn('failed to apply the fsGroup to a volume', { folder, err: refusal });
 }
 
 async function isOwned(folder: string, groupId: number): Promise<boolean> {
@@ -50,15 +55,16 @@ async function isOwned(folder: string, groupId: number): Promise<boolean> {
 }
 
 /** Changes the group recursively. The volume's root is changed last, so that an interrupted change is repeated at the next start. */
-async function takeOne(path: string, groupId: number): Promise<void> {
+async function takeOne(path: string, groupId: number, onRefusal: (error: unknown) => void): Promise<void> {
   const info = await lstat(path);
   if (info.isDirectory()) {
-    for (const name of await readdir(path)) await takeOne(join(path, name), groupId).catch(skipDeleted);
+    for (const name of await readdir(path))
+      await takeOne(join(path, name), groupId, onRefusal).catch(skipDeleted);
   }
-  await lchown(path, info.uid, groupId);
+  await lchown(path, info.uid, groupId).catch(onRefusal);
   if (info.isSymbolicLink()) return; // chmod would follow the link out of the volume
   const extra = info.isDirectory() ? EXECUTE | SET_GROUP_ID : 0;
-  await chmod(path, (info.mode & 0o7777) | READ_WRITE | extra);
+  await chmod(path, (info.mode & 0o7777) | READ_WRITE | extra).catch(onRefusal);
 }
 
 /** Another pod may be using the volume, and delete a file at any time. */

@@ -33,6 +33,7 @@ import type { CsiDriver } from './driver.ts';
 export interface CsiVolumesOptions extends Pick<KubeletContext, 'nodeName' | 'client' | 'clock'> {
   /** The kubelet's root directory as CSI drivers refer to it: `/var/lib/kubelet`. */
   readonly rootDir: string;
+  readonly log?: KubeletContext['log'];
   readonly tokens: Pick<TokenManager, 'status'>;
   driver(name: string): CsiDriver | undefined;
   /** Called when the result of `inUse` has changed. */
@@ -166,7 +167,7 @@ export class CsiVolumes {
     if (request.wasMounted === true && rules.requiresRepublish !== true) return;
     const { fsGroup, fsGroupChangePolicy } = pod.spec.securityContext ?? {};
     if (fsGroup !== undefined && request.isBlock !== true && takesGroup(rules.fsGroupPolicy, request))
-      await takeOwnership(place.targetPath, fsGroup, fsGroupChangePolicy);
+      await takeOwnership(place.targetPath, fsGroup, fsGroupChangePolicy, this.#options.log);
   }
 
   /** Returns the service account tokens that a driver uses to authenticate as the pod, as JSON keyed by audience. */
