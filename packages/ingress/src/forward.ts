@@ -2,6 +2,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
 import type { Duplex, Readable } from 'node:stream';
 import { HEADER_BYTES_MAX, http } from '@kubelab/component-base/http';
+import { verifyingName } from '@kubelab/component-base/server-name';
 import type { BackendTls, RouteOptions, Target } from './core/routes.ts';
 import { CONNECT_TIMEOUT_MS } from './limits.ts';
 import { checkServerIdentity, type ConnectionOptions, type PeerCertificate } from 'node:tls';
@@ -152,7 +153,7 @@ function unreachable({ host, port }: Target): Error {
 /** Returns TLS options that verify a backend's certificate according to a BackendTLSPolicy. */
 export function verified({ hostname, names, authorities }: BackendTls): ConnectionOptions {
   return {
-    servername: hostname,
+    ...verifyingName(hostname),
     ...(authorities === undefined ? {} : { ca: authorities }),
     checkServerIdentity(_host, certificate) {
       if (names.length === 0) return checkServerIdentity(hostname, certificate);

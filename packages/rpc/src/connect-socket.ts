@@ -2,6 +2,7 @@ import net from 'node:net';
 import nodeTls from 'node:tls';
 import { oncePer } from '@kubelab/component-base';
 import { lookupOnce } from '@kubelab/component-base/lookup';
+import { verifyingName } from '@kubelab/component-base/server-name';
 import { type ClientTls, hostPort, isSecure, pem } from './tls.ts';
 
 /** Opens a connection to the host of `url`, or to the socket `unix:///path`. With TLS, `protocol` is offered by ALPN. */
@@ -33,8 +34,7 @@ export function tlsOptions(
   return {
     host,
     ...(tls === undefined ? {} : { secureContext: contextOf(tls) }),
-    // SNI allows host names only, no addresses. The certificate is verified against the host in either case.
-    ...(tls?.serverName === undefined && net.isIP(host) !== 0 ? {} : { servername: tls?.serverName ?? host }),
+    ...verifyingName(tls?.serverName ?? host),
     ALPNProtocols: [protocol],
     rejectUnauthorized: tls?.skipVerify !== true,
   };

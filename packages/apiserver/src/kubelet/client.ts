@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { apiErrorFrom, errors } from '@kubelab/api';
 import { attempt, errorMessage } from '@kubelab/component-base';
 import { hostPort } from '@kubelab/component-base/ip';
+import { verifyingName } from '@kubelab/component-base/server-name';
 import { readIfGiven } from '../flag-files.ts';
 import type { ApiServerFlags } from '../flags.ts';
 import { goText } from '../outbound/webhook-client.ts';
@@ -147,7 +148,7 @@ export class KubeletClient {
     this.#tls = tls;
     this.#context ??= createSecureContext({ ...tls, minVersion: 'TLSv1.2' });
     const rejectUnauthorized = this.#tls.ca !== undefined && isUnverified !== true;
-    return { host, port, servername: nodeName, rejectUnauthorized, secureContext: this.#context };
+    return { host, port, ...verifyingName(nodeName), rejectUnauthorized, secureContext: this.#context };
   }
 }
 

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Agent, request as httpsRequest } from 'node:https';
 import type { Clock } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, http } from '@kubelab/component-base/http';
+import { verifyingName } from '@kubelab/component-base/server-name';
 import { parse } from '../parse-yaml.ts';
 import { readAnswer } from './read-answer.ts';
 
@@ -97,14 +98,13 @@ export class JsonClient {
   constructor(remote: Remote) {
     const { ca, cert, key, serverName } = remote;
     this.#remote = remote;
-    const name = serverName === undefined ? {} : { servername: serverName };
     this.#agent = new Agent({
       keepAlive: true,
       minVersion: 'TLSv1.2',
       ca,
       cert,
       key,
-      ...name,
+      ...verifyingName(serverName),
       rejectUnauthorized: remote.skipsVerification !== true,
     });
   }

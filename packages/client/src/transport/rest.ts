@@ -5,6 +5,7 @@ import { TRACE_HEADER } from '@kubelab/api/trace';
 import { harmless } from '@kubelab/component-base/errors';
 import { http } from '@kubelab/component-base/http';
 import { lookupOnce } from '@kubelab/component-base/lookup';
+import { verifyingName } from '@kubelab/component-base/server-name';
 import { type CallRequest, METHOD_OF_VERB } from '@kubelab/rpc/kube-api';
 import type { ClientConfig } from '../types.ts';
 import { refusalOf } from './call.ts';
@@ -47,7 +48,7 @@ export function restTransport(server: string, config: ClientConfig): Transport {
           key: config.key as string,
           minVersion: 'TLSv1.2',
         }),
-        ...(config.serverName === undefined ? {} : { servername: config.serverName }),
+        ...verifyingName(config.serverName),
       })
     : new http.Agent({ keepAlive: true, keepAliveMsecs: TCP_KEEPALIVE_MS, scheduling: 'lifo' });
 
