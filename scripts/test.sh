@@ -29,7 +29,7 @@ packages=
 # A unit test runs the pause program of the other architecture, and CI does not allow it to be skipped.
 [ "${CI:-}" != true ] || programs="$programs qemu-aarch64-static:qemu-user-static"
 if [ "$lane" = e2e ] || [ "$lane" = long ]; then
-  programs="$programs etcd:etcd-server etcdctl:etcd-client docker-compose:docker-compose mmdebstrap:mmdebstrap"
+  programs="$programs etcd:etcd-server etcdctl:etcd-client docker-compose:docker-compose mmdebstrap:mmdebstrap conntrack:conntrack"
   packages='python3-kubernetes ruby-kubeclient'
 fi
 [ "$lane" != long ] || packages="$packages ansible bindfs containernetworking-plugins prometheus qemu-user-static zsh fish"

@@ -20,7 +20,8 @@ test('a skipped test is listed with its reason', () => {
 
 test('with CI=true, an unexpected skip fails the run', () => {
   assert.ok(!afterSkip({ CI: 'true' }, 'docker is not installed').hasPassed);
-  assert.ok(afterSkip({ CI: 'true' }, 'etcd 3.4 misses it').hasPassed);
+  for (const reason of ['etcd 3.4 misses it', 'this kernel has IPVS', 'needs cgroup v1'])
+    assert.ok(afterSkip({ CI: 'true' }, reason).hasPassed, reason);
   assert.ok(afterSkip({ CI: 'true', KUBELAB_TEST_MAY_SKIP: '1' }, 'docker is not installed').hasPassed);
 });
 

@@ -5,6 +5,8 @@ const EXPECTED_SKIP =
   /^(newer than etcd 3\.5|etcd 3\.4 |the engine refuses to remove|this version of Kubernetes does not serve)/;
 /** These variables name programs and clusters that CI does not provide. */
 const WITHOUT_PROGRAM = /^KUBELAB_TEST_(CRIO|CRICTL|HELM|KUBECONFIG) is not set/;
+/** Tests of something that GitHub's Ubuntu runners have, or lack, and that a job cannot change. */
+const OTHER_MACHINE = /^(this kernel has IPVS|it is installed$|needs cgroup v1$|kpt, )/;
 
 /** Collects the results of a test run, and prints a summary when the run ends. */
 export class Summary {
@@ -27,7 +29,10 @@ export class Summary {
   }
 
   skip(file: string, name: string, reason: string): void {
-    if (this.#failsOnSkips && !EXPECTED_SKIP.test(reason) && !WITHOUT_PROGRAM.test(reason))
+    if (
+      this.#failsOnSkips &&
+      ![EXPECTED_SKIP, WITHOUT_PROGRAM, OTHER_MACHINE].some((known) => known.test(reason))
+    )
       return this.fail(file, `${name}: must not be skipped when CI=true (${reason})`);
     this.#skips.push(`${file}: ${name}: ${reason}`);
   }
