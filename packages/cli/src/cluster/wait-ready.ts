@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { getCondition, lacksCniPlugin, type Lease, type Node } from '@kubelab/api';
-import { errorMessage, harmless } from '@kubelab/component-base';
+import { errorMessage } from '@kubelab/component-base';
 import type { DriverLab, OpenLab } from '@kubelab/lab';
 import { patchObject, readApiText } from '@kubelab/lab/api';
 import { recordMarks } from '@kubelab/lab/folder';
@@ -153,7 +153,7 @@ export async function nodesReady(
     waiter.failing.awaited = missing;
     if (missing.length === 0) return undefined;
     const first = all.find(({ metadata }) => metadata.name === missing[0]?.name);
-    const { message } = getCondition(first?.status?.conditions, 'Ready') ?? {};
+    const { message, status } = getCondition(first?.status?.conditions, 'Ready') ?? {};
     const isWithoutPlugin =
       lacksCniPlugin(first?.status?.conditions) && missing.every(({ name }) => alive.has(name));
     pluginDueMs = isWithoutPlugin ? (pluginDueMs ?? performance.now() + CNI_MS) : undefined;
@@ -161,7 +161,8 @@ export async function nodesReady(
       throw new WaitFailure(`${first?.metadata.name} is not ready: ${message} (check its /etc/cni/net.d)`);
     // Poll less often in a large lab, because listing many nodes takes CPU time away from the nodes that are still starting.
     if (expected.length > NODES_MAX) await delay(expected.length);
-    return `waiting for ${listNames(missing.map(({ name }) => name))}`;
+    const reason = status === 'False' && message ? `: ${message}` : '';
+    return `waiting for ${listNames(missing.map(({ name }) => name))}${reason}`;
   });
   return withoutPlugin;
 }
@@ -186,7 +187,9 @@ export async function controllersReady(
   const waitFor = async (member: MemberPlan, path: string, isThere: (text: string) => boolean) => {
     waiter.failing.awaited = [member];
     await until(`${member.name} to be ready`, waiter, async () => {
-      const text = await readApiText(lab, path).catch(harmless('the request is repeated until the timeout'));
+      const text = await readApiText(lab, path).catch((error: unknown) => {
+        if (!errorMessage(error).startsWith(`${path}: 404`)) throw error;
+      });
       return text !== undefined && isThere(text)
         ? undefined
         : `waiting for ${member.name} to sync its caches`;
@@ -225,12 +228,14 @@ export async function dnsReady(waiter: Waiter, only?: readonly string[]): Promis
   const nodes = expectedNodes(lab).filter((node) => only?.includes(node.name) ?? true);
   const name = `kubernetes.default.svc.${lab.plan.clusterDomain}`;
   await until('DNS to respond', waiter, async () => {
-    const answers = await Promise.all(nodes.map((node) => lab.driver.resolves(lab, node, name)));
+    let reason = '';
+    const onError = (error: unknown) => void (reason = `: ${errorMessage(error)}`);
+    const answers = await Promise.all(nodes.map((node) => lab.driver.resolves(lab, node, name, onError)));
     const silent = nodes.filter((_, i) => answers[i] !== true);
     waiter.failing.awaited = silent;
     return silent.length === 0
       ? undefined
-      : `waiting for DNS on ${silent.map((node) => node.name).join(', ')}`;
+      : `waiting for DNS on ${silent.map((node) => node.name).join(', ')}${reason}`;
   });
 }
 

@@ -101,8 +101,13 @@ export interface Driver {
   volumePlaces(lab: DriverLab): Promise<Place[]>;
   /** Kills these controller managers and schedulers for the duration of a reset. Returns a function that starts them again. */
   hold(lab: DriverLab, members: readonly MemberPlan[]): Promise<() => Promise<void>>;
-  /** Reports whether the node's DNS answers a query for the name, even if with an error. */
-  resolves(lab: DriverLab, node: MemberPlan, name: string): Promise<boolean>;
+  /** Reports whether the node's DNS answers a query for the name, even if with an error. If not, `onError` gets the reason. */
+  resolves(
+    lab: DriverLab,
+    node: MemberPlan,
+    name: string,
+    onError?: (error: unknown) => void,
+  ): Promise<boolean>;
   /** Stops all members and removes everything except the lab's folder. */
   destroy(lab: DriverLab, options: { readonly images: boolean }): Promise<void>;
 }

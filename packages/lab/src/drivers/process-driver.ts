@@ -37,7 +37,12 @@ export abstract class ProcessDriver implements Driver {
     node: MemberPlan,
     args: readonly string[],
   ): Promise<readonly string[]>;
-  abstract resolves(lab: DriverLab, node: MemberPlan, name: string): Promise<boolean>;
+  abstract resolves(
+    lab: DriverLab,
+    node: MemberPlan,
+    name: string,
+    onError?: (error: unknown) => void,
+  ): Promise<boolean>;
   abstract destroy(lab: DriverLab, options: { readonly images: boolean }): Promise<void>;
 
   async start(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {

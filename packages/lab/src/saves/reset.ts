@@ -1,6 +1,14 @@
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { isPodReady, isPodTerminal, lacksCniPlugin, type Lease, type Node, type Pod } from '@kubelab/api';
+import {
+  getCondition,
+  isPodReady,
+  isPodTerminal,
+  lacksCniPlugin,
+  type Lease,
+  type Node,
+  type Pod,
+} from '@kubelab/api';
 import { isNodeReady } from '@kubelab/api/conditions';
 import { rfc3339 } from '@kubelab/component-base';
 import type { MemberKind } from '../core/plan.ts';
@@ -139,7 +147,10 @@ export class Reset {
     const isLate = (pod: Pod | undefined) => pod !== undefined && !isPodReady(pod) && !isPodTerminal(pod);
     await this.#until('the objects were restored, but these pods are not Ready', async () => {
       await this.#live.read(PODS);
-      return awaited.filter((key) => isLate(podOf(objects.get(key)))).map((key) => key.slice(PODS.length));
+      return awaited.flatMap((key) => {
+        const pod = podOf(objects.get(key));
+        return isLate(pod) ? withReason(key.slice(PODS.length), waitingReason(pod)) : [];
+      });
     });
     const wanted = readyEndpoints(saved).filter(
       ({ pod }) => this.#created.has(pod) && isPodReady(podOf(objects.get(pod))),
@@ -254,7 +265,12 @@ export class Reset {
       isUp(nodeOf(objects.get(NODES + name))) && (!wasDown || hasRenewed(objects.get(NODE_LEASES + name)));
     await this.#until('these nodes are not Ready', async () => {
       if (nodes.length > 0) for (const prefix of [NODES, NODE_LEASES]) await this.#live.read(prefix);
-      return nodes.filter((node) => !isBack(node)).map(({ name }) => name);
+      return nodes
+        .filter((node) => !isBack(node))
+        .map(({ name }) => {
+          const ready = getCondition(nodeOf(objects.get(NODES + name))?.status?.conditions, 'Ready');
+          return withReason(name, ready?.status === 'True' ? undefined : ready?.message);
+        });
     });
   }
 
@@ -327,4 +343,14 @@ export class Reset {
       await delay(Math.min(POLL_MS_MAX, POLL_MS + waitedMs / 20));
     }
   }
+}
+
+function withReason(name: string, reason: string | undefined): string {
+  return reason ? `${name} (${reason})` : name;
+}
+
+function waitingReason(pod: Pod | undefined): string | undefined {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod?.status ?? {};
+  return [...initContainerStatuses, ...containerStatuses].find(({ state }) => state?.waiting)?.state?.waiting
+    ?.reason;
 }

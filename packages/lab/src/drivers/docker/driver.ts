@@ -328,15 +328,26 @@ export class DockerDriver implements Driver {
     return () => this.start(lab, members);
   }
 
-  async resolves({ plan }: DriverLab, node: MemberPlan, name: string): Promise<boolean> {
+  async resolves(
+    { plan }: DriverLab,
+    node: MemberPlan,
+    name: string,
+    onError?: (error: unknown) => void,
+  ): Promise<boolean> {
     // The script gets the node's IP address by resolving the node's host name. The network interfaces would be ambiguous, because the node
     // has a second address on the pod bridge.
     const family = plan.ipFamily === 'ipv6' ? 6 : 4;
     const script = `const {Resolver,lookup}=require('dns').promises;const r=new Resolver({timeout:500,tries:1});
       lookup('${node.name}',4).then((own)=>{r.setServers([own.address]);return r.resolve${family}('${name}')})
-      .then(()=>process.exit(0),(e)=>process.exit(+!(e.syscall!='getaddrinfo'&&/^E(SERVFAIL|NOTFOUND|NODATA|REFUSED)$/.test(e.code))))`;
-    // After any failure, the caller tries again until its deadline.
-    return (await tryDocker('exec', containerName(plan, node), 'node', '-e', script)) !== undefined;
+      .then(()=>process.exit(0),(e)=>{console.error(e.message);
+      process.exit(+!(e.syscall!='getaddrinfo'&&/^E(SERVFAIL|NOTFOUND|NODATA|REFUSED)$/.test(e.code)))})`;
+    try {
+      await docker('exec', containerName(plan, node), 'node', '-e', script);
+      return true;
+    } catch (error) {
+      onError?.(error);
+      return false;
+    }
   }
 
   async destroy({ folder, plan }: DriverLab, { images }: { readonly images: boolean }): Promise<void> {

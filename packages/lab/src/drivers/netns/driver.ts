@@ -181,7 +181,12 @@ export class NetnsDriver extends ProcessDriver {
     return [...withUmask, 'nsenter', '--target', await firstProcess(pid), ...namespaces, '--', ...args];
   }
 
-  async resolves({ plan }: DriverLab, node: MemberPlan, name: string): Promise<boolean> {
+  async resolves(
+    { plan }: DriverLab,
+    node: MemberPlan,
+    name: string,
+    onError?: (error: unknown) => void,
+  ): Promise<boolean> {
     const resolver = new Resolver({ timeout: 500, tries: 1 });
     resolver.setServers([node.address ?? '']);
     try {
@@ -189,7 +194,10 @@ export class NetnsDriver extends ProcessDriver {
       return (await found).length > 0;
     } catch (error) {
       // A negative answer also shows that the server is up, and may be what the user's Corefile asks for.
-      return /^E(SERVFAIL|NOTFOUND|NODATA|REFUSED)$/.test((error as NodeJS.ErrnoException).code ?? '');
+      if (/^E(SERVFAIL|NOTFOUND|NODATA|REFUSED)$/.test((error as NodeJS.ErrnoException).code ?? ''))
+        return true;
+      onError?.(error);
+      return false;
     }
   }
 

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { dnsReady, type Waiter } from './wait-ready.ts';
+
+test('a wait for DNS shows the error of its last attempt', async () => {
+  const resolves: Waiter['lab']['driver']['resolves'] = async (_lab, _node, _name, onError) => {
+    onError?.(new Error('docker exec: no space left on device'));
+    return false;
+  };
+  const plan = { members: [{ kind: 'node', name: 'node-1' }], clusterDomain: 'cluster.local' };
+  const waiter = {
+    lab: { plan, state: { down: [] }, driver: { resolves } },
+    failing: { describe: async () => undefined },
+    waitMs: 60_000,
+    // End the wait at its first report.
+    tell: (line: string) => assert.fail(line),
+  };
+  await assert.rejects(dnsReady(waiter as unknown as Waiter), {
+    message: 'waiting for DNS on node-1: docker exec: no space left on device',
+  });
+});
