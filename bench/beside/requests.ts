@@ -8,8 +8,8 @@ const LISTS = 20;
 /** Maps each number of watchers to the number of times that the watched pod is patched. */
 const CHANGES = { 1: 200, 1000: 20 } as const;
 
-/** `table` is what `kubectl get` asks for. */
-const LIST_FORMATS = { ...FORMATS, table: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
+/** The format that `kubectl get` asks for. */
+const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const MERGE = { 'content-type': 'application/strategic-merge-patch+json' };
 const APPLY = { 'content-type': 'application/apply-patch+yaml' };
 
@@ -45,11 +45,12 @@ export const requests: Trial = {
     await settledCpuMs(plane, SERVERS);
     values['create'] = (await costMs(plane, () => byWorkers(pods, (i) => createPod(plane, `p-${i}`)))) / pods;
     await each('get', get);
-    for (const [format, accept] of Object.entries(LIST_FORMATS))
+    for (const [format, accept] of Object.entries(FORMATS))
       if (isWanted(`list-${format}`)) values[`list-${format}`] = await listMs(plane, accept);
     await each('patch', patch);
     await each('apply', apply);
     values['memory'] = await megabytes(plane, SERVERS);
+    if (isWanted('list-table')) values['list-table'] = await listMs(plane, TABLE);
     await each('bind', bind);
     await each('status', reportRunning);
     for (const count of [1, 1000] as const)

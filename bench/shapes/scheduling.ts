@@ -174,7 +174,7 @@ export const schedulingShapes: Shapes = {
         volumeClaimTemplates: [claim],
       };
       await measure(count, async () => {
-        await cluster.create(StatefulSet, name, { spec: spec as StatefulSet['spec'] });
+        await cluster.create(StatefulSet, name, { spec });
         await cluster.untilPods(name, count);
       });
       await cluster.deleteWorkload(StatefulSet, name);

@@ -22,6 +22,7 @@ export class CacheEntry {
   readonly #frameType: WatchEventType;
   readonly #managed: ManagedText | undefined;
   #object: KubeObject | undefined;
+  #borrowed: WeakRef<KubeObject> | undefined;
   #labels: Readonly<Record<string, string>> | undefined;
   #protobuf: { readonly of: string; readonly item: Buffer } | undefined;
   #fields: { readonly of: string; readonly values: Readonly<Record<string, string>> } | undefined;
@@ -66,6 +67,18 @@ export class CacheEntry {
   get object(): KubeObject {
     this.#object ??= parseWithoutNulls(this.bytes.toString());
     return this.#object;
+  }
+
+  /**
+   * Like `object`, but the garbage collector may free the result. This suits lists, which are often repeated
+   * but must not keep every object parsed.
+   */
+  borrow(): KubeObject {
+    const known = this.#object ?? this.#borrowed?.deref();
+    if (known !== undefined) return known;
+    const object = this.copy();
+    this.#borrowed = new WeakRef(object);
+    return object;
   }
 
   /** Like `bytes`, but includes the managed fields and is split into several buffers. */
@@ -177,6 +190,7 @@ export class CacheEntry {
   /** Frees everything except the JSON text, because old versions are kept for watches but are rarely read. */
   release(): void {
     this.#object = undefined;
+    this.#borrowed = undefined;
     this.#labels = undefined;
     this.#fields = undefined;
     this.#protobuf = undefined;

@@ -170,7 +170,7 @@ function tableBytes(
 ): Buffer | LargeBody {
   const managedFields = new Map<unknown, Buffer | undefined>();
   const objects = entries.map((entry) => {
-    const object = entry.copy();
+    const object = entry.borrow();
     if (!projection.omitsManagedFields) managedFields.set(object.metadata, entry.managedFields);
     return object;
   });

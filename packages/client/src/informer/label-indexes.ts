@@ -11,7 +11,7 @@ type Labelled = DeepReadonly<KubeObject>;
 export function indexByLabels<T extends KubeObject>(
   informer: Informer<T>,
 ): (namespace: string | undefined, selector: LabelMatcher) => DeepReadonly<T>[] {
-  informer.addIndex(BY_LABEL, (object) => labelsOf(object as Labelled));
+  informer.addIndex(BY_LABEL, (object) => labelsOf(object));
   return (namespace, selector) => {
     const [fewest = informer.byNamespace(namespace ?? '')] = requiredLabels(namespace, selector)
       .map((label) => informer.byIndex(BY_LABEL, label))
