@@ -6,12 +6,12 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
   apiserver: [
     // Helpers
     ['core', 'context.ts', 'parse-yaml.ts'],
-    ['flag-files.ts', 'metrics.ts', 'outbound'],
+    ['flag-files.ts', 'outbound', 'reload-metrics.ts'],
     // Data
     ['store', 'versions'],
     ['cache', 'unimplemented'],
     ['request'],
-    ['respond', 'trace'],
+    ['metrics.ts', 'respond', 'trace'],
     ['objects'],
     // Extension points. The flags include those of the optional parts.
     ['contracts'],

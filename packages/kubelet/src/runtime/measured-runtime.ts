@@ -57,7 +57,10 @@ export function measuringCalls(runtime: Runtime, metrics: Metrics, clock: Clock)
         };
         call.then(
           () => ended(false),
-          () => ended(true),
+          () => {
+            // The caller gets the error.
+            ended(true);
+          },
         );
         return call;
       };
