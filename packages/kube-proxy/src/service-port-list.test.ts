@@ -38,7 +38,7 @@ test('the edited list equals a full computation after random changes, each of wh
         ports,
         endpoints,
       });
-    else if (random.int(2) === 0) client.removeNow(EndpointSlice, key);
+    else if (random.int(3) === 0) client.removeNow(EndpointSlice, key);
     else client.mutate(EndpointSlice, key, (slice) => (slice.metadata.labels = labels));
     await clock.advance(0);
     let computedCount = 0;

@@ -49,9 +49,7 @@ export class ServicePortList {
       for (const key of this.#changed) {
         const service = this.#services.get(key);
         const own = service === undefined ? [] : portsOf([service], this.slicesOf(service));
-        // A Service's ports are adjacent, because their ids begin with `key:`. The character after `:` is `;`.
-        const [from, to] = [indexOf(this.#ports, `${key}:`), indexOf(this.#ports, `${key};`)];
-        this.#ports = this.#ports.toSpliced(from, to - from, ...own);
+        this.#ports = replacing(this.#ports, key, own);
       }
     this.#changed.clear();
     return this.#ports;
@@ -60,6 +58,12 @@ export class ServicePortList {
 
 function serviceKeyOf(slice: DeepReadonly<EndpointSlice>): string {
   return `${slice.metadata.namespace}/${proxiedServiceOf(slice)}`;
+}
+
+/** A Service's ports are adjacent, because their ids begin with `key:`. The character after `:` is `;`. */
+function replacing(ports: readonly ServicePort[], key: string, own: readonly ServicePort[]): ServicePort[] {
+  const from = indexOf(ports, `${key}:`);
+  return ports.toSpliced(from, indexOf(ports, `${key};`) - from, ...own);
 }
 
 /** Returns the index of the first port whose id is not less than `id`. */
