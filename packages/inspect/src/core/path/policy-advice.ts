@@ -25,7 +25,7 @@ interface Denial {
   readonly other: string | undefined;
   readonly peer: { readonly name: string; readonly entry?: Peer | undefined };
   /** Whether the peers match an address, by default that of the other end. */
-  admits(peers: readonly Peer[], address?: string): boolean;
+  readonly admits: (peers: readonly Peer[], address?: string) => boolean;
 }
 
 /** Labels that differ between the replicas or revisions of a workload. */
@@ -94,9 +94,11 @@ function confusedWithName(denial: Denial) {
   const namespace = namespaceOf(denial);
   for (const rule of denial.open)
     for (const peer of rule.peers) {
-      const [[key = '', value] = [], ...more] = Object.entries(peer.namespaceSelector?.matchLabels ?? {});
+      const [label, ...more] = Object.entries(peer.namespaceSelector?.matchLabels ?? {});
+      if (label === undefined) continue;
+      const [key, value] = label;
       const isUnused = denial.trip.namespaces.every(({ metadata }) => metadata.labels?.[key] !== value);
-      if (value === undefined || value !== namespace?.metadata.name || more.length > 0 || !isUnused) continue;
+      if (value !== namespace?.metadata.name || more.length > 0 || !isUnused) continue;
       const namespaceSelector = { ...peer.namespaceSelector, matchLabels: { [NAME_LABEL]: value } };
       const peers = rule.peers.map((one) => (one === peer ? { ...peer, namespaceSelector } : one));
       if (denial.admits(peers))

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parse } from 'yaml';
+import { parse } from '../../../../apiserver/src/parse-yaml.ts';
 import { ADVICE_SCENES } from '../../testing/advice-scenes.ts';
 import { FAULT_SCENES } from '../../testing/fault-scenes.ts';
 import { answer, granted, scene } from '../../testing/scene.ts';
@@ -31,7 +31,7 @@ test('WHY-2 each command that changes something is a field, and its warning is s
       if (/ delete |--force|"remove"|null/.test(command)) assert.ok(warning, text);
       assert.ok(text.includes(warning ?? ''), text);
       if (yaml === undefined) continue;
-      const shown: unknown = parse(yaml, { version: '1.1' });
+      const shown: unknown = parse(yaml);
       assert.ok(command.includes(JSON.stringify(Array.isArray(shown) ? shown[0] : shown)), text);
     }
   }
