@@ -174,7 +174,9 @@ suite('volumes on a node that is a container', { skip: unavailable() || (await r
   const lab = new TestLab('storage-docker');
   lab.kubectlPath = kubectl ?? 'kubectl';
   let stopEngine = () => Promise.resolve();
-  before(async () => void (stopEngine = await startEngine()));
+  before(async () => {
+    stopEngine = await startEngine();
+  });
   after(() => lab.remove().finally(stopEngine));
 
   test('block volumes, disk images and the built-in classes work', async () => {
