@@ -5,6 +5,7 @@ import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { servingCertificate } from '../certificates/serving.ts';
 import { kubeletConfiguration } from '../config-file.ts';
 import type { KubeletOptions } from '../context.ts';
+import { isStaticPod } from '../core/static-pod.ts';
 import type { kubeletFlags } from '../flags.ts';
 import type { Kubelet } from '../kubelet.ts';
 import { logPlaces } from '../logs/removed-logs.ts';
@@ -27,7 +28,12 @@ export async function servePort(
     rootDir: flags['root-dir'],
     machine: { cpu: size.cpuMillis / 1000, memoryBytes: size.memoryBytes },
     startedAtMs: clock.now(),
-    pods: () => pods.pods(),
+    // A static pod's object never has a status, because the API server only has its mirror pod.
+    pods: () =>
+      pods.pods().map((pod) => {
+        const status = isStaticPod(pod) ? pods.byUid.get(pod.metadata.uid)?.status : undefined;
+        return status === undefined ? pod : { ...pod, status };
+      }),
     volumeUsage: (pod) => volumes.usage(pod),
   });
   context.metrics.onScrape(new FeatureGates(flags['feature-gates']).collect);
