@@ -6,8 +6,9 @@ import { findLoops, loopText } from './loops.ts';
 import type { Change, Request, Run } from './run.ts';
 
 const END_MS = 30_000;
+const IDENTITY = { name: 'db', uid: 'u', resourceVersion: '1', creationTimestamp: '' };
 const database = (status: object, metadata: object = {}) =>
-  ({ kind: 'Database', metadata: { name: 'db', ...metadata }, status }) as KubeObject;
+  ({ kind: 'Database', metadata: { ...IDENTITY, ...metadata }, status }) as KubeObject;
 const change = (type: Change['type'], object: KubeObject, before?: KubeObject): Partial<Request> => ({
   name: object.metadata.name,
   change: { resource: 'databases', type, object, before, atMs: 0 },
