@@ -241,6 +241,11 @@ export const kubeletFlags = {
     field: 'serializeImagePulls',
     description: 'pull one image at a time',
   },
+  'image-credential-provider-config': {
+    type: 'string',
+    description: 'a CredentialProviderConfig file, which lists the plugins that provide registry credentials',
+  },
+  'image-credential-provider-bin-dir': { type: 'string', description: 'the folder with those plugins' },
   'image-pull-credentials-verification-policy': {
     type: 'string',
     default: 'NeverVerifyPreloadedImages',

@@ -4,6 +4,7 @@ import type { KubeletContext, KubeletOptions } from './context.ts';
 import type { PodWorkers } from './core/pod-workers.ts';
 import type { NodeObject } from './core/types.ts';
 import { createContext } from './create-context.ts';
+import { CredentialProviders } from './images/credential-providers.ts';
 import { ImageManager } from './images/image-manager.ts';
 import { pullRecords } from './images/pull-records.ts';
 import { LogFiles } from './logs/log-files.ts';
@@ -58,12 +59,17 @@ export function createKubelet(options: KubeletOptions): Kubelet {
   const objects = new ObjectStore(client, clock);
   const tokens = new TokenManager(client, clock);
   const parts: OptionalPart[] = [];
+  const providerFile = flags['image-credential-provider-config'];
   const images = new ImageManager({
     ...context,
     objects,
     sources: context.imageSources,
     records: pullRecords(context),
     credentialFolders: runtime.isHollow ? [] : [...new Set([flags['root-dir'], flags['plugin-dir']])],
+    credentialProviders:
+      providerFile === undefined
+        ? undefined
+        : new CredentialProviders(providerFile, flags['image-credential-provider-bin-dir'] ?? '', clock),
   });
   const volumes = nodeVolumes({ ...context, objects, tokens, images, parts });
   const cgroups = podCgroups(context);

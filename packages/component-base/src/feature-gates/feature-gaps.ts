@@ -26,7 +26,7 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   KubeletPSI: 'The kubelet reports no pressure stall information.',
   KubeletSeparateDiskGC: 'There are no `containerfs` eviction signals.',
   KubeletServiceAccountTokenForCredentialProviders:
-    'There are no image credential providers, and their flags are rejected.',
+    'An image credential provider cannot have `tokenAttributes`.',
   KubeletTracing: `${CONFIG} \`tracing\`.`,
   MutableCSINodeAllocatableCount: 'The kubelet does not refresh the volume limit in a CSINode periodically.',
   NodeSwap: `Containers with a memory limit never use swap. ${CONFIG} \`memorySwap\`.`,

@@ -8,7 +8,7 @@ interface AuthEntry {
   readonly auth?: string;
 }
 
-type Auths = Readonly<Record<string, AuthEntry>>;
+export type Auths = Readonly<Record<string, AuthEntry>>;
 
 /** The names under which Docker Hub appears in Docker config files. */
 const HUB_KEYS = new Set(['index.docker.io', 'docker.io', 'registry-1.docker.io']);
@@ -37,7 +37,7 @@ export function credentialsFor(
     Object.entries(auths).map(([server, entry]) => ({ uid, entry, pattern: patternOf(server) })),
   );
   return entries
-    .filter(({ pattern }) => matches(pattern, image))
+    .filter(({ pattern }) => matchesImage(pattern, image))
     .toSorted((a, b) => (a.pattern < b.pattern ? 1 : a.pattern > b.pattern ? -1 : 0))
     .map(({ uid, entry }) => {
       const { auth, username = '', password = '' } = entry;
@@ -58,7 +58,7 @@ function patternOf(server: string): string {
     .replace(/\/+$/, '');
 }
 
-function matches(pattern: string, image: string): boolean {
+export function matchesImage(pattern: string, image: string): boolean {
   const [patternHost = '', ...patternPath] = pattern.split('/');
   const registry = registryOf(image);
   const path = image.startsWith(`${registry}/`) ? image.slice(registry.length + 1) : image;

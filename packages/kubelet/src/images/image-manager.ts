@@ -10,6 +10,7 @@ import type { ContainerSpec, PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { hollowPull } from '../runtime/hollow/hollow-run.ts';
+import type { CredentialProviders } from './credential-providers.ts';
 import { ImageFetcher, type ImageFetcherOptions, type Offer, type WantedImage } from './image-fetcher.ts';
 import { nodeCredentials } from './node-credentials.ts';
 
@@ -30,6 +31,7 @@ export interface ImageManagerOptions extends ImageFetcherOptions, Pick<KubeletCo
   readonly flags: Pick<KubeletFlags, 'serialize-image-pulls'>;
   /** The folders that may hold the node's own registry credentials. */
   readonly credentialFolders?: readonly string[];
+  readonly credentialProviders?: CredentialProviders | undefined;
 }
 
 const PARALLEL_PULLS = 3;
@@ -209,10 +211,14 @@ export class ImageManager {
         { uid: secret.metadata.uid, auths: parseDockerConfig(Buffer.from(text, 'base64').toString('utf8')) },
       ];
     });
-    const ofNode = await nodeCredentials(image, this.#options.credentialFolders ?? [], (message) =>
-      this.#options.event(pod, 'Warning', 'FailedToRetrieveImagePullSecret', message),
-    );
-    return [...credentialsFor(image, configs), ...ofNode];
+    const { credentialFolders = [], credentialProviders } = this.#options;
+    const warn = (message: string) =>
+      this.#options.event(pod, 'Warning', 'FailedToRetrieveImagePullSecret', message);
+    return [
+      ...credentialsFor(image, configs),
+      ...(await nodeCredentials(image, credentialFolders, warn)),
+      ...((await credentialProviders?.credentials(image, warn)) ?? []),
+    ];
   }
 
   forget(podUid: string): void {
