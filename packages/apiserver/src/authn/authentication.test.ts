@@ -188,6 +188,7 @@ test('S3 a token is invalid once its service account is deleted, even if the acc
   const bound = (await api.ask(`POST ${path}/mortal/token`, { body: { spec: {} } })).json.status.token;
   assert.equal(await codeWith({ token: bound }), 201);
   await api.ask(`DELETE ${path}/mortal`);
+  await api.server.objects.upToDate();
   assert.equal(await codeWith({ token: bound }), 401);
   await api.make(path, { metadata: { name: 'mortal' } });
   assert.equal(await codeWith({ token: bound }), 401);
@@ -209,6 +210,7 @@ test('S3 a pod-bound token is invalid once the pod is deleted, and only valid fo
   assert.equal(review.json.status.authenticated, true);
   assert.ok(review.json.status.user.groups.includes('system:authenticated'));
   await api.ask('DELETE /api/v1/namespaces/ns/pods/p', { body: { gracePeriodSeconds: 0 } });
+  await api.server.objects.upToDate();
   assert.equal(await codeWith({ token: bound }), 401);
   const refused = await api.ask('POST /api/v1/namespaces/ns/serviceaccounts/default/token', {
     body: { spec: { boundObjectRef: { ...boundObjectRef, uid: 'x' } } },
