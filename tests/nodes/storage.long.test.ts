@@ -177,7 +177,10 @@ suite('volumes on a node that is a container', { skip: unavailable() || (await r
   before(async () => {
     stopEngine = await startEngine();
   });
-  after(() => lab.remove().finally(stopEngine));
+  after(async () => {
+    await lab.remove();
+    await stopEngine();
+  });
 
   test('block volumes, disk images and the built-in classes work', async () => {
     await lab.ok(['up', '--light', '--timings', 'kubernetes', '--driver', 'docker'], { timeoutMs: 900_000 });
