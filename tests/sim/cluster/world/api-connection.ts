@@ -69,6 +69,9 @@ export class ApiNetwork {
   }
 }
 
+/** TCP loses a response only with its connection, which the client notices long before a write's time limit. */
+const LOSS_NOTICED_MS = 10_000;
+
 export class Connection {
   readonly client: Run;
   isOpen = true;
@@ -108,14 +111,13 @@ export class Connection {
 
   call(request: CallRequest, timeoutMs: number): Promise<CallResponse> {
     const { promise, resolve, reject } = Promise.withResolvers<CallResponse>();
-    const timer = this.client.clock.setTimer(timeoutMs, () =>
-      reject(new RpcError(StatusCode.DEADLINE_EXCEEDED, 'deadline exceeded')),
-    );
+    const timeOut = () => reject(new RpcError(StatusCode.DEADLINE_EXCEEDED, 'deadline exceeded'));
+    const timer = this.client.clock.setTimer(timeoutMs, timeOut);
     this.#onClose.add(reject);
     const caller: Caller = { client: this.client.node, request, connection: this };
     const serve = async () => {
       const response = await this.#server.service.call(request, this.#info);
-      if (caller.losesResponse === true) return;
+      if (caller.losesResponse === true) return void this.client.clock.setTimer(LOSS_NOTICED_MS, timeOut);
       this.#down.send(() => {
         timer.cancel();
         this.#onClose.delete(reject);

@@ -57,7 +57,9 @@ export function startCluster(world: World, timings: Timings, folder: string) {
   const urlOf = (member: MemberPlan) => `grpcs://${inside(member, 'grpc')}`;
   const command = (member: MemberPlan, own: FlagValues, keeps = /^--/) => {
     const words = memberCommand(plan, member, { config: 'NO-FILES', data: 'NO-FILES' });
-    const kept = words.filter((word) => keeps.test(word) && !/NO-FILES|--gateway-api/.test(word));
+    // Tokens are signed and verified in the thread pool, in an order that the seed does not control.
+    const unwanted = /NO-FILES|--gateway-api|--use-service-account-credentials/;
+    const kept = words.filter((word) => keeps.test(word) && !unwanted.test(word));
     return { name: member.name, argv: [...kept, ...flagList(own)] };
   };
 
