@@ -2,9 +2,12 @@
 import { fieldOf } from '../delta.ts';
 import type { Span } from './bytes.ts';
 
-/** Name suffixes that indicate a credential. etcd's `initial-cluster-token` is excluded, because it is only a name. */
+/**
+ * Name suffixes that indicate a credential. etcd's `initial-cluster-token` is excluded, because it is only a
+ * name, and so is the switch `use-service-account-credentials`.
+ */
 const WORDS =
-  'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|credentials?|authorization|(?:api|access|account|private|secret)[._-]?key|' +
+  'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|(?<!use-service-account-)credentials?|authorization|(?:api|access|account|private|secret)[._-]?key|' +
   'key-data|secret_key_base|requirepass|masterauth|[._-]pass|;pwd';
 /** These suffixes only match in uppercase, because names such as `cache_key` and `topologyKey` are harmless. */
 const VARIABLES = '_(?:KEY|PASS|PWD)';
