@@ -7,7 +7,8 @@ import type { Span } from './bytes.ts';
  * name, and so is the switch `use-service-account-credentials`.
  */
 const WORDS =
-  'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|(?<!use-service-account-)credentials?|authorization|(?:api|access|account|private|secret)[._-]?key|' +
+  'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|(?<!use-service-account-)credentials?|' +
+  'authorization|(?:api|access|account|private|secret)[._-]?key|' +
   'key-data|secret_key_base|requirepass|masterauth|[._-]pass|;pwd';
 /** These suffixes only match in uppercase, because names such as `cache_key` and `topologyKey` are harmless. */
 const VARIABLES = '_(?:KEY|PASS|PWD)';
