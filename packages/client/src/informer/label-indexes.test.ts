@@ -45,3 +45,22 @@ test('the label and selector indexes find the same objects as a scan, after rand
     assert.deepEqual(keys(selecting(object)), keys(all.filter((each) => selectorOf(each).matches(labels))));
   }
 });
+
+test('selectors that share a label are not all tried for each object', () => {
+  const clock = new FakeClock();
+  const deps = { clock, random: seededRandom(1), log: silentLogger };
+  const informer = new CachedInformer(new FakeKubeClient({ clock }), ConfigMap, deps);
+  let parsed = 0;
+  const selecting = indexBySelector(informer, ({ metadata }) => {
+    parsed++;
+    return parseLabelSelector(`chart=web,instance=${metadata.name}`);
+  });
+  const objectOf = (name: string) =>
+    ({
+      metadata: { name, namespace: 'x', labels: { chart: 'web', instance: name } },
+    }) as unknown as ConfigMap;
+  for (let i = 0; i < 100; i++) informer.upsert(objectOf(`c${i}`));
+  parsed = 0;
+  assert.deepEqual(selecting(objectOf('c50')).map(objectKey), ['x/c50']);
+  assert.equal(parsed, 2);
+});

@@ -28,11 +28,22 @@ export function indexBySelector<T extends KubeObject>(
   informer: Informer<T>,
   selectorOf: (object: DeepReadonly<T>) => LabelMatcher | undefined,
 ): (selected: Labelled) => DeepReadonly<T>[] {
-  informer.addIndex(BY_SELECTOR, (object) => {
+  const leastUsedLabel = (object: DeepReadonly<T>): string[] => {
     const { namespace = '' } = (object as Labelled).metadata;
     const selector = selectorOf(object);
+    if (selector === undefined) return [];
+    // Selectors often share a label, such as the name of a chart, and differ in another.
+    const uses = (label: string) => informer.byIndex(BY_SELECTOR, label).length;
     // A selector that requires no specific label is a candidate for every object in the namespace.
-    return selector === undefined ? [] : [requiredLabels(namespace, selector)[0] ?? namespace];
+    const [label = namespace] = requiredLabels(namespace, selector).sort((a, b) => uses(a) - uses(b));
+    return [label];
+  };
+  // The index asks again when it removes an object, and must get the same answer.
+  const chosen = new WeakMap<object, string[]>();
+  informer.addIndex(BY_SELECTOR, (object) => {
+    const labels = chosen.get(object) ?? leastUsedLabel(object);
+    chosen.set(object, labels);
+    return labels;
   });
   const selectors = new WeakMap<object, LabelMatcher | undefined>();
   return (selected) =>
