@@ -15,7 +15,7 @@ import { record } from './record.ts';
 import { reset } from './reset.ts';
 import { services } from './services.ts';
 import { shapes } from './shapes.ts';
-import { thousand } from './thousand.ts';
+import { apps, thousand } from './thousand.ts';
 import { trace } from './trace.ts';
 import { why } from './why.ts';
 
@@ -40,4 +40,5 @@ export const measures: readonly Measure[] = [
   beside,
   shapes,
   thousand,
+  apps,
 ];

@@ -8,7 +8,7 @@ import { findBusybox, TEST_IMAGE, writeTestImage } from '../../tests/support/tes
 import type { BenchContext } from '../core/measure.ts';
 import type { DriverName } from './drivers.ts';
 
-const UP_MS = 200_000;
+const UP_MS = 400_000;
 const NODE_BACK_MS = 60_000;
 
 /** The `kubelab up` flags for a minimal lab. Single-node benchmarks use them, because more components would only compete for CPU. */
