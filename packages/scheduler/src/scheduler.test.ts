@@ -364,6 +364,34 @@ test("SCHED-3 if the response to a binding is lost, the pod's resources are not 
   stop.abort();
 });
 
+test('SCHED-3 after a server error, the resources stay reserved until the API server says whether the pod is bound', async () => {
+  const { clock, client, stop, run, bindings } = await setUp();
+  client.seed(Node, newNode('node-1', { cpu: '1' }));
+  const watch = client.watch.bind(client);
+  client.watch = async function* (...args) {
+    for await (const event of watch(...args)) {
+      if (bindings().length > 0) await clock.sleep(5000);
+      yield event;
+    }
+  };
+  client.dropWatches();
+  await clock.advance(5000);
+  // etcd commits the binding, but changes its leader before it responds.
+  const bind = client.createSubresource.bind(client);
+  client.createSubresource = async (...args) => {
+    client.createSubresource = bind;
+    await bind(...args);
+    throw errors.internalError(new Error('etcdserver: leader changed'));
+  };
+  client.intercept(failing({ verb: 'get', resource: 'pods' }));
+  client.seed(Pod, newPod('web', { cpu: '1' }), newPod('second', { cpu: '1' }));
+  await clock.advance(0);
+  run();
+  await clock.advance(4000);
+  assert.deepEqual(bindings(), ['web>node-1']);
+  stop.abort();
+});
+
 test('a pod that is deleted while it waits is removed from the queue', async () => {
   const { clock, client, stop, run, bindings } = await setUp();
   run();

@@ -162,7 +162,7 @@ export class Scheduler {
       ...parts.flatMap(({ preBind }) => preBind ?? []),
       volumePreBind(deps, this.#objects, assumed),
     ];
-    this.#binder = options.binder ?? defaultBinder(client);
+    this.#binder = options.binder ?? defaultBinder(client, clock);
     this.#extenders = options.extenders ?? [];
     this.#metrics = options.metrics;
     this.#metrics?.watchQueue(this.#queue);
