@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Node } from '@kubelab/api';
+import { failing } from '@kubelab/client/testing';
 import { startHarness } from '../testing/harness.ts';
 import { CidrSet } from './cidr-set.ts';
 import { nodeIpamController } from './controller.ts';
@@ -37,6 +38,21 @@ test('IPAM-1 IPAM-2 each node gets its own pod CIDR; existing assignments are ke
   client.seed(Node, { metadata: { name: 'd' }, spec: {} });
   await quiet();
   assert.equal(client.find(Node, 'd')?.spec.podCIDR, '10.244.3.0/24');
+});
+
+test('IPAM-1 the pod CIDR of a failed write is kept for its node, because the write may have taken effect', async (t) => {
+  const { client, quiet, pass, stop } = await start({});
+  t.after(stop);
+  client.intercept(failing({ verb: 'patch', resource: 'nodes' }));
+  for (const name of ['a', 'b']) {
+    client.seed(Node, { metadata: { name }, spec: {} });
+    await quiet();
+  }
+  await pass(1000);
+  assert.deepEqual(
+    client.objects(Node).map((node) => node.spec.podCIDR),
+    ['10.244.0.0/24', '10.244.1.0/24'],
+  );
 });
 
 test('with dual-stack ranges each node gets a pod CIDR of each family', async (t) => {

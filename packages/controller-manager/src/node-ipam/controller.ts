@@ -34,6 +34,10 @@ export function nodeIpamController(
   const sets = splitList(flags['cluster-cidr']).map((cidr) => new CidrSet(cidr, maskSizes[ipFamilyOf(cidr)]));
   /** Maps each node to its newly assigned pod CIDRs, until they appear in the cache. */
   const justAssigned = new Map<string, readonly string[]>();
+  /** The pod CIDRs of failed writes. Such a write may still have taken effect, so no other node gets them. */
+  const inDoubt = new Map<string, readonly string[]>();
+  /** Whether the cache shows the node's pod CIDR, or no longer shows the node. */
+  const isSettled = (name: string) => nodes.get(name) === undefined || Boolean(nodes.get(name)?.spec.podCIDR);
 
   return {
     name: 'node-ipam',
@@ -44,6 +48,7 @@ export function nodeIpamController(
         onUpdate: (_old, { metadata, spec }) => spec.podCIDR === undefined && enqueue(metadata.name),
         onDelete: ({ metadata }) => {
           justAssigned.delete(metadata.name);
+          inDoubt.delete(metadata.name);
           for (const node of nodes.list()) if (node.spec.podCIDR === undefined) enqueue(node.metadata.name);
         },
       });
@@ -51,12 +56,12 @@ export function nodeIpamController(
     async reconcile(name) {
       const node = nodes.get(name);
       if (node === undefined || (node.spec.podCIDR ?? '') !== '') return done; // IPAM-2
-      for (const [given] of justAssigned) {
-        if ((nodes.get(given)?.spec.podCIDR ?? '') !== '') justAssigned.delete(given);
-      }
+      for (const given of justAssigned.keys()) if (isSettled(given)) justAssigned.delete(given);
+      for (const given of inDoubt.keys()) if (isSettled(given)) inDoubt.delete(given);
       if (justAssigned.has(name)) return done;
       const taken = new Set([
         ...[...justAssigned.values()].flat(),
+        ...[...inDoubt].flatMap(([given, cidrs]) => (given === name ? [] : cidrs)),
         ...splitList(flags['service-cluster-ip-range']),
       ]);
       for (const { spec } of nodes.list())
@@ -76,6 +81,7 @@ export function nodeIpamController(
       justAssigned.set(name, podCIDRs);
       await client.patch(Node, refOf(node), patch, { type: 'merge' }).catch((error: unknown) => {
         justAssigned.delete(name);
+        inDoubt.set(name, [...new Set([...(inDoubt.get(name) ?? []), ...podCIDRs])]);
         throw error;
       });
       return done;
