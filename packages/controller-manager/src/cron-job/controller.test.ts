@@ -71,6 +71,29 @@ test('CRJ-2 Forbid waits for the running Job, and Replace deletes it', async (t)
   assert.equal(names(replace).length, 1);
 });
 
+test('CRJ-2 a running Job that the cache does not show yet stays active, and blocks the next one', async (t) => {
+  const harness = await startHarness((deps) => [cronJobController(deps)], {
+    prepare(client) {
+      client.seed(CronJob, tick({ concurrencyPolicy: 'Forbid' }));
+      const watch = client.watch.bind(client);
+      client.watch = async function* (type, options) {
+        for await (const event of watch(type, options)) if (type.kind !== Job.kind) yield event;
+      };
+    },
+  });
+  t.after(harness.stop);
+  const active = () => harness.client.find(CronJob, 'default/tick')?.status?.active;
+  await harness.pass(2 * MINUTE_MS + 1_000);
+  assert.equal(names(harness).length, 1);
+  assert.equal(active()?.length, 1);
+  assert.ok(!harness.events.some(({ reason }) => reason === 'MissingJob'));
+  harness.client.mutate(CronJob, 'default/tick', ({ spec }) => void (spec.suspend = true));
+  await harness.quiet();
+  harness.client.removeNow(Job, `default/${names(harness)[0]}`);
+  await harness.pass(10_000);
+  assert.equal(active(), undefined);
+});
+
 test('a Job created manually from the CronJob does not count as active and does not block other Jobs', async (t) => {
   const harness = await start({ concurrencyPolicy: 'Forbid' });
   t.after(harness.stop);

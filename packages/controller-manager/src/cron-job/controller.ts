@@ -1,20 +1,20 @@
 /**
  * CronJob controller — starts a Job at each scheduled time.
- * Reads: cronjobs, jobs (cache). Writes: jobs, cronjobs/status.
+ * Reads: cronjobs, jobs (cache; live if an active Job is missing there). Writes: jobs, cronjobs/status.
  * Invariants
  *   CRJ-1  each scheduled time starts at most one Job, because the Job's name is derived from that time. A finished Job is only
  *          deleted once the CronJob's cached status records the Job's scheduled time
  *   CRJ-2  with concurrencyPolicy Forbid, at most one Job runs
  *   CRJ-3  if several scheduled times were missed, only the latest one starts a Job
  */
-import { CronJob, type CronJobStatus, isStatus, Job, semanticEqual } from '@kubelab/api';
+import { controllerOf, CronJob, type CronJobStatus, isStatus, Job, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { attempt, errorMessage, rfc3339 } from '@kubelab/component-base';
 import { compareText } from '@kubelab/component-base/text';
 import { type Cached, timeMs } from '../shared/objects.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf, onOwned } from '../shared/watching.ts';
-import { deleteSeen, isNamespaceTerminating } from '../shared/writes.ts';
+import { deleteSeen, ifThere, isNamespaceTerminating } from '../shared/writes.ts';
 import {
   type CronPlan,
   endOf,
@@ -27,6 +27,8 @@ import {
 
 /** The maximum time to wait before the schedule is checked again. */
 const WAIT_MAX_MS = 3_600_000;
+/** No event reports a Job that is deleted before the cache has shown it, so such a Job is checked again. */
+const UNSEEN_RETRY_MS = 10_000;
 
 /** The writes that have succeeded so far in a pass. The status reflects them even if later writes fail. */
 interface Progress {
@@ -61,7 +63,9 @@ export function cronJobController({ client, informers, events, clock }: Controll
   async function reconcile(key: ObjectKey): Promise<Result> {
     const cron = crons.get(key);
     if (cron === undefined) return done;
-    const own = jobs.ownedBy(cron.metadata.uid);
+    const cached = jobs.ownedBy(cron.metadata.uid);
+    const unseen = await unseenJobs(cron, cached);
+    const own = [...cached, ...unseen];
     const plan = tryPlan(cron, own);
     if (plan === undefined) return done;
     for (const job of own.filter((each) => endOf(each) === undefined && !isActive(each))) {
@@ -79,8 +83,22 @@ export function cronJobController({ client, informers, events, clock }: Controll
     // CRJ-1: delete finished Jobs only if the CronJob's status did not need an update. If the status was just written, that write triggers
     // another reconcile, which deletes the Jobs.
     if (wasUpToDate) await allOrThrow(plan.forget.map((job) => removeJob(cron, job)));
-    if (plan.nextMs === undefined) return done;
-    return { requeueAfterMs: Math.max(1, Math.min(WAIT_MAX_MS, plan.nextMs - clock.now())) };
+    if (plan.nextMs === undefined && unseen.length === 0) return done;
+    const waitMaxMs = unseen.length > 0 ? UNSEEN_RETRY_MS : WAIT_MAX_MS;
+    return { requeueAfterMs: Math.max(1, Math.min(waitMaxMs, (plan.nextMs ?? Infinity) - clock.now())) };
+  }
+
+  /** CRJ-2: reads the active Jobs that the cache does not show from the API server, because the cache may be stale. */
+  async function unseenJobs(cron: CachedCronJob, cached: readonly Cached<Job>[]): Promise<Job[]> {
+    const { namespace, uid } = cron.metadata;
+    const unseen: Job[] = [];
+    for (const ref of cron.status?.active ?? []) {
+      if (cached.some(({ metadata }) => metadata.uid === ref.uid)) continue;
+      const job = await ifThere(() => client.get(Job, { namespace, name: ref.name ?? '' }));
+      if (job !== undefined && job.metadata.uid === ref.uid && controllerOf(job)?.uid === uid)
+        unseen.push(job);
+    }
+    return unseen;
   }
 
   async function carryOut(cron: CachedCronJob, plan: CronPlan, progress: Progress): Promise<void> {
