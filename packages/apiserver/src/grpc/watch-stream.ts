@@ -18,7 +18,7 @@ interface Deps {
   readonly requestFor: (path: string, query: URLSearchParams, signal: AbortSignal) => ApiRequest;
 }
 
-/** Serves all watches of one component on one gRPC stream. Each watch reads its events in batches, and waits while the stream is full. */
+/** Serves the watches on one gRPC stream. Each watch reads its events in batches, and waits while the stream is full. */
 export class WatchStreamServer {
   readonly #deps: Deps;
   readonly #open = new Map<number, AbortController>();

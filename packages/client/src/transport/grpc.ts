@@ -11,9 +11,10 @@ export interface GrpcDeps extends Dialer {
   readonly connections?: Map<string, KubeApiClient> | undefined;
 }
 
-/**
- * Creates a transport for kubelab's gRPC protocol. Calls share one HTTP/2 connection, and all watches share one stream on that connection.
- */
+/** The API server accepts twice as many. The rest is for cancelled watches that it has not closed yet. */
+const WATCHES_PER_STREAM = 100;
+
+/** Creates a transport for kubelab's gRPC protocol. Calls share one HTTP/2 connection, and watches share streams on that connection. */
 export function grpcTransport(
   server: string,
   config: ClientConfig,
@@ -29,7 +30,7 @@ export function grpcTransport(
   };
   const client = connections?.get(server) ?? dial?.(server) ?? kubeApiClient(server, { tls });
   connections?.set(server, client);
-  let stream: WatchStream | undefined;
+  let streams: WatchStream[] = [];
 
   return {
     async call(request, timeoutMs, signal) {
@@ -42,11 +43,13 @@ export function grpcTransport(
     async *watch(path, query, signal) {
       const authorization = await authorizationNow();
       if (signal.aborted) return;
-      if (stream === undefined || stream.isOver) stream = new WatchStream(client, authorization);
+      streams = streams.filter(({ isOver }) => !isOver);
+      let stream = streams.find(({ size }) => size < WATCHES_PER_STREAM);
+      if (stream === undefined) streams.push((stream = new WatchStream(client, authorization)));
       yield* stream.watch(path, query, signal);
     },
     close() {
-      stream?.cancel();
+      for (const stream of streams) stream.cancel();
       client.close();
     },
   };
@@ -68,6 +71,10 @@ class WatchStream {
     this.#call.on('end', () =>
       this.#endAll(new TransportError(this.#server, 'watch stream ended', { maybeSent: true })),
     );
+  }
+
+  get size(): number {
+    return this.#watches.size;
   }
 
   async *watch(path: string, query: string, signal: AbortSignal): AsyncGenerator<WatchFrame> {

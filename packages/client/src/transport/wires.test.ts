@@ -88,7 +88,8 @@ async function restWire(): Promise<Wire & { connectionCount(): Promise<number> }
 
 async function grpcWire(): Promise<Wire> {
   const seen: Seen[] = [];
-  const watches = new Map<number, KubeWatchStream>();
+  const watches = new Map<string, { id: number; stream: KubeWatchStream }>();
+  let streamCount = 0;
   let hangs = false;
   const server = kubeApiServer({
     async call({ verb, path, query, contentType, body }, call) {
@@ -107,9 +108,12 @@ async function grpcWire(): Promise<Wire> {
     },
     async watch(stream) {
       const authorization = stream.header('authorization');
+      const streamId = ++streamCount;
       stream.onMessage(({ start, cancel }) => {
-        if (cancel) watches.delete(cancel);
+        if (cancel) watches.delete(`${streamId} ${cancel}`);
         if (!start) return;
+        // Like the API server, limit the watches on one stream.
+        if ([...watches.values()].filter((each) => each.stream === stream).length >= 200) return;
         seen.push({
           method: 'watch',
           path: start.path,
@@ -118,7 +122,7 @@ async function grpcWire(): Promise<Wire> {
           authorization,
           body: '',
         });
-        watches.set(start.id, stream);
+        watches.set(`${streamId} ${start.id}`, { id: start.id, stream });
       });
       await stream.ended;
       watches.clear();
@@ -130,11 +134,12 @@ async function grpcWire(): Promise<Wire> {
     url: `grpc://127.0.0.1:${line.port}`,
     seen,
     send: (type, object) =>
-      watches.forEach((stream, id) =>
+      watches.forEach(({ id, stream }) =>
         stream.write({ id, type: type as 'ADDED', object: Buffer.from(JSON.stringify(object)) }),
       ),
     endWatches() {
-      for (const [id, stream] of watches) stream.write({ id, type: 'CLOSED', object: Buffer.from('') });
+      for (const { id, stream } of watches.values())
+        stream.write({ id, type: 'CLOSED', object: Buffer.from('') });
       watches.clear();
     },
     watchCount: () => watches.size,
@@ -352,4 +357,23 @@ test('CLIENT-2 after switching servers, a client closes its old connection once 
     await clock.advance(5000);
     return (await first.connectionCount()) === 0;
   });
+});
+
+test('a gRPC client can have more watches than one stream carries', async (t) => {
+  const wire = await grpcWire();
+  const deps = { clock: realClock, random: realRandom, log: silentLogger };
+  const client = createClient({ servers: [wire.url], userAgent: 'tester/1' }, deps);
+  t.after(async () => {
+    client.close();
+    await wire.stop();
+  });
+  let eventCount = 0;
+  const watching = Array.from({ length: 450 }, async () => {
+    for await (const _ of client.watch(ConfigMap)) eventCount++;
+  });
+  await eventually('all watches are open', () => wire.watchCount() === 450, 60_000);
+  wire.send('ADDED', { metadata: { name: 'a', resourceVersion: '1' } });
+  wire.endWatches();
+  await Promise.all(watching);
+  assert.equal(eventCount, 450);
 });
