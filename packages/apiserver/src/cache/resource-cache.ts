@@ -89,6 +89,12 @@ export class ResourceCache {
     return this.#entriesOf(this.#keys.withPrefix(prefix));
   }
 
+  /** Like `list`, but begins at the key `start` and reads only as many entries as the caller takes. */
+  listFrom(prefix: string, start: string): IteratorObject<CacheEntry> {
+    const keys = this.#keys.withPrefix(prefix, start).values();
+    return keys.map((key) => this.#entries.get(key)).filter((entry) => entry !== undefined);
+  }
+
   byIndex(index: string, value: string): CacheEntry[] {
     return this.#entriesOf(this.#keysByTopic.get(topicOf(index, value)) ?? []);
   }

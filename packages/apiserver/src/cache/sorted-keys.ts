@@ -16,10 +16,10 @@ export class SortedKeys {
     this.#keys = [...keys].toSorted((a, b) => (a < b ? -1 : 1));
   }
 
-  /** Returns the keys that start with `prefix`. */
-  withPrefix(prefix: string): readonly string[] {
-    if (prefix === '') return this.#keys;
-    const from = this.lowerBound(prefix);
+  /** Returns the keys that start with `prefix`, except those before `start`. */
+  withPrefix(prefix: string, start = prefix): readonly string[] {
+    if (start === '') return this.#keys;
+    const from = this.lowerBound(start);
     const to = this.lowerBound(`${prefix}\u{10ffff}`);
     return this.#keys.slice(from, to);
   }

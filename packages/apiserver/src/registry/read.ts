@@ -88,13 +88,16 @@ async function pageNow(
   at: PageRequest,
   changed?: ReadonlyMap<string, CacheEntry | undefined>,
 ): Promise<Outcome> {
-  const { selection, start } = at;
+  const { selection, options, start } = at;
   refuseUnreadable(objects.of(call.resource).unreadableUnder(selection.key ?? selection.keyPrefix));
   const isSelected = (entry: CacheEntry) =>
     entry.key >= start && entry.key.startsWith(selection.keyPrefix) && selection.matches(entry);
-  const found = candidates(call, objects, selection).filter(
-    (entry) => !changed?.has(entry.key) && isSelected(entry),
-  );
+  // A list with a selector has no `remainingItemCount`, so the search can stop at the next page's first entry.
+  const canStop = options.limit > 0 && selection.isNarrowed && selection.matchesView === undefined;
+  const found = Iterator.from(candidates(call, objects, at))
+    .filter((entry) => !changed?.has(entry.key) && isSelected(entry))
+    .take(canStop ? options.limit + 1 : Number.POSITIVE_INFINITY)
+    .toArray();
   const earlier = [...(changed?.values() ?? [])].filter((entry) => entry !== undefined).filter(isSelected);
   const all = earlier.length === 0 ? found : [...found, ...earlier].sort(byKey);
   return page(await selectedViews(call, selection, all), at);
@@ -113,10 +116,10 @@ async function selectedViews(
 }
 
 /** Returns the cache entries that may match the selection, narrowed down by key, by index (the pods of one node) or by namespace. */
-function candidates(call: Call, objects: Objects, selection: Selection): CacheEntry[] {
+function candidates(call: Call, objects: Objects, { selection, start }: PageRequest): Iterable<CacheEntry> {
   const cache = objects.of(call.resource);
   if (selection.key !== undefined) return [cache.get(selection.key)].filter((entry) => entry !== undefined);
-  if (selection.indexed === undefined) return cache.list(selection.keyPrefix);
+  if (selection.indexed === undefined) return cache.listFrom(selection.keyPrefix, start);
   return cache
     .byIndex(selection.indexed.index, selection.indexed.value)
     .filter((entry) => entry.key.startsWith(selection.keyPrefix))
