@@ -92,5 +92,5 @@ test('claims that are deleted together share one live list of pods, which finds 
     client.objects(PersistentVolumeClaim).map(({ metadata }) => metadata.name),
     ['data-7'],
   );
-  assert.ok(lists.mock.callCount() <= 4, `${lists.mock.callCount()} lists`);
+  assert.ok(lists.mock.callCount() <= 2, `${lists.mock.callCount()} lists`);
 });

@@ -42,11 +42,14 @@ export function claimProtectionController({ client, informers }: ControllerDeps)
     name: 'pvc-protection-controller',
     workers: 2,
     watch(enqueue) {
-      onLatest(claims, (claim) => isWaiting(claim) && enqueue(claim.metadata.namespace ?? ''));
+      // Claims are often deleted together. If listing the pods is expensive, wait for the other claims first.
+      const collect = (namespace = '') =>
+        enqueue(namespace, restAfterListing(pods.byNamespace(namespace).length).restMs);
+      onLatest(claims, (claim) => isWaiting(claim) && collect(claim.metadata.namespace));
       onAny(pods, (pod) => {
         const { namespace = '' } = pod.metadata;
         if (claimNamesOf(pod).some((name) => isWaiting(claims.get(`${namespace}/${name}`))))
-          enqueue(namespace);
+          collect(namespace);
       });
     },
     async reconcile(namespace) {
