@@ -97,16 +97,20 @@ export class NodeInfo {
   /** Returns a copy that can be modified for simulations. */
   clone(): NodeInfo {
     const copy = new NodeInfo(this.name);
-    copy.setNode(this.#node);
-    for (const info of this.#pods.values()) copy.addPod(info);
+    copy.#node = this.#node;
+    copy.#allocatable = this.#allocatable;
+    copy.#imageBytes = this.#imageBytes;
+    copy.#withAffinity = this.#withAffinity;
+    for (const [key, info] of this.#pods) copy.#pods.set(key, info);
+    Object.assign(copy.#requested, this.#requested);
+    Object.assign(copy.#nonZero, this.#nonZero);
     return copy;
   }
 
   #count(info: PodInfo, sign: 1 | -1): void {
     this.#state = {};
-    for (const [name, amount] of Object.entries(info.requests)) {
-      this.#requested[name] = (this.#requested[name] ?? 0) + sign * amount;
-    }
+    for (const name of Object.keys(info.requests))
+      this.#requested[name] = (this.#requested[name] ?? 0) + sign * (info.requests[name] ?? 0);
     this.#nonZero.cpu += sign * info.nonZero.cpu;
     this.#nonZero.memory += sign * info.nonZero.memory;
   }
