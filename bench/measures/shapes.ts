@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Deployment, Service } from '@kubelab/api';
+import { must } from '@kubelab/component-base';
 import { cpuNanoseconds } from '@kubelab/component-base/processes';
 import { bundleMembers } from '@kubelab/lab/processes';
 import { withoutUpstream } from '../../tests/support/upstream.ts';
@@ -24,8 +25,12 @@ export const SHAPE_ROWS = Object.keys(SHAPES);
 /** The value of `--pods` at which the shapes have their full size. */
 const PODS = 3000;
 const GROWTH_MAX = 1.5;
-const WARM_UP_PODS = 300;
-const WARM_UP_RUNS = 2;
+/**
+ * The warm-up creates `pods` pods, and then repeats the shape's work until it has handled `WARM_OBJECTS`, at
+ * most `runsMax` times. V8 needs that to compile the code, while upstream only has to fill its caches.
+ */
+const WARM_UP = { ours: { pods: 300, runsMax: 4 }, theirs: { pods: 10, runsMax: 1 } } as const;
+const WARM_OBJECTS = 200;
 const IDLE_MS = 1000;
 const QUIET_MS = 300;
 const QUIET_CPU_MS = 15;
@@ -41,56 +46,73 @@ export const shapes: Measure = {
     if (withoutUpstream !== false && !isAlone)
       return [{ what: 'comparison with upstream Kubernetes', unit: '×', skipped: withoutUpstream }];
     await bundleMembers();
+    const wanted = Object.entries(SHAPES)
+      .filter(([name]) => names.length === 0 || names.includes(name))
+      .map(([name, shape]) => ({ name, ...shape }));
     const rows: Row[] = [];
-    for (const [name, shape] of Object.entries(SHAPES)) {
-      if (names.length > 0 && !names.includes(name)) continue;
-      const skipped = shape.lab && context.drivers.get(shape.lab.driver);
-      if (skipped !== undefined) rows.push({ what: name, unit: '×', skipped });
+    for (const group of Map.groupBy(wanted, ({ name, sharedCluster }) => sharedCluster ?? name).values()) {
+      const { lab } = must(group[0]);
+      const skipped = lab && context.drivers.get(lab.driver);
+      const without = (why: Partial<Row>) =>
+        group.map(({ name }): Row => ({ what: name, unit: '×', ...why }));
+      if (skipped !== undefined) rows.push(...without({ skipped }));
       else
         rows.push(
-          ...(await rowsOf(context, name, shape).catch((error: unknown): Row[] => [
-            { what: name, unit: '×', failed: String(error) },
-          ])),
+          ...(await rowsOf(context, group).catch((error: unknown) => without({ failed: String(error) }))),
         );
     }
     return rows;
   },
 };
 
+/** Shapes that run in the same cluster. */
+type Group = readonly (Shape & { readonly name: string })[];
+
 function scaledFor({ pods = PODS }: BenchContext): Run['scaled'] {
   return (count) => Math.max(2, Math.round((count * pods) / PODS));
 }
 
-async function rowsOf(context: BenchContext, name: string, shape: Shape): Promise<Row[]> {
-  const small = scaledFor(context)(shape.size / 10);
+async function rowsOf(context: BenchContext, group: Group): Promise<Row[]> {
+  const { size, lab } = must(group[0]);
+  const small = scaledFor(context)(size / 10);
+  const large = small * 10;
   const measureSide = async (side: Side) => {
-    const [smallMs, largeMs] = [
-      await costMs(context, shape, side, small),
-      await costMs(context, shape, side, small * 10),
-    ];
-    const text = `${digits(smallMs)} and ${digits(largeMs)} ms`;
-    context.tell(`${name}, ${side}: ${text}`);
-    return { largeMs, growth: largeMs / smallMs, text };
+    const costs: number[][] = [];
+    // A lab's nodes are set when it starts, so each size needs its own lab.
+    for (const sizes of lab ? [[small], [large]] : [[small, large]])
+      costs.push(...(await costsMs(context, group, side, sizes)));
+    return group.map((_, i) => {
+      const [smallMs = 0, largeMs = 0] = costs.map((ofSize) => ofSize[i]);
+      return { largeMs, growth: largeMs / smallMs, text: `${digits(smallMs)} and ${digits(largeMs)} ms` };
+    });
   };
-  const ours = await measureSide('ours');
-  const note = `${ours.text} per ${shape.per}, with ${small} and ${small * 10} ${shape.has}`;
-  const growth: Row = { what: `${name}: growth`, unit: '×', value: ours.growth, atMost: GROWTH_MAX, note };
-  if (context.choices.isAlone || shape.lab !== undefined) return [growth];
-  const theirs = await measureSide('theirs');
-  return [
-    { ...growth, atMost: Math.max(GROWTH_MAX, Number(theirs.growth.toFixed(2))) },
-    {
-      what: `${name}: large size, relative to upstream`,
-      unit: '×',
-      value: ours.largeMs / theirs.largeMs,
-      atMost: 1,
-      note: `upstream: ${theirs.text}`,
-    },
-  ];
+  const ofOurs = await measureSide('ours');
+  const ofTheirs = context.choices.isAlone || lab ? [] : await measureSide('theirs');
+  return group.flatMap(({ name, per, has }, i): Row[] => {
+    const [ours, theirs] = [must(ofOurs[i]), ofTheirs[i]];
+    const note = `${ours.text} per ${per}, with ${small} and ${large} ${has}`;
+    const growth: Row = { what: `${name}: growth`, unit: '×', value: ours.growth, atMost: GROWTH_MAX, note };
+    if (theirs === undefined) return [growth];
+    return [
+      { ...growth, atMost: Math.max(GROWTH_MAX, Number(theirs.growth.toFixed(2))) },
+      {
+        what: `${name}: large size, relative to upstream`,
+        unit: '×',
+        value: ours.largeMs / theirs.largeMs,
+        atMost: 1,
+        note: `upstream: ${theirs.text}`,
+      },
+    ];
+  });
 }
 
-/** Returns the median CPU time per object in a new cluster of this size. */
-async function costMs(outer: BenchContext, shape: Shape, side: Side, size: number): Promise<number> {
+/** Grows a new cluster to each size. For each size, returns each shape's median CPU time per object. */
+async function costsMs(
+  outer: BenchContext,
+  group: Group,
+  side: Side,
+  sizes: readonly number[],
+): Promise<number[][]> {
   const cleanups: Parameters<BenchContext['defer']>[0][] = [];
   const cleanUp = async () => {
     for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
@@ -98,22 +120,46 @@ async function costMs(outer: BenchContext, shape: Shape, side: Side, size: numbe
   outer.defer(cleanUp);
   const context: BenchContext = { ...outer, defer: (cleanup) => void cleanups.push(cleanup) };
   try {
-    const { cluster, pids } = shape.lab
-      ? await inLab(context, shape.lab, size)
+    const first = must(group[0]);
+    const { cluster, pids } = first.lab
+      ? await inLab(context, first.lab, Math.max(...sizes))
       : await onPlane(context, side);
     context.defer(() => cluster.close());
     const scaled = scaledFor(context);
-    await warmUp(cluster, scaled(WARM_UP_PODS));
-    await shape.prepare?.(cluster, size);
-    const samples: number[] = [];
-    for (let round = 0; round < WARM_UP_RUNS + context.choices.rounds; round++) {
-      const measure: Run['measure'] = async (count, work) => {
-        if (round < WARM_UP_RUNS) await work();
-        else samples.push((await cpuMsOf(pids, work)) / count);
-      };
-      await shape.work(cluster, { name: `run-${round}`, size, scaled, measure });
+    const { rounds } = context.choices;
+    const { pods, runsMax } = WARM_UP[side];
+
+    const costMs = async (shape: Group[number], size: number) => {
+      const samples: number[] = [];
+      for (let run = 0; samples.length < rounds; run++) {
+        // After the first size, only a short run needs another warm-up, to fill the caches.
+        const needsWarmUp = (count: number) =>
+          size === sizes[0]
+            ? run < runsMax && run * count < scaled(WARM_OBJECTS)
+            : run === 0 && count < scaled(WARM_OBJECTS);
+        const measure: Run['measure'] = async (count, work) => {
+          if (needsWarmUp(count)) await work();
+          else samples.push((await cpuMsOf(pids, work)) / count);
+        };
+        const undo: Run['undo'] = async (steps) => {
+          if (shape !== group.at(-1) || size !== sizes.at(-1) || samples.length < rounds) await steps();
+        };
+        await shape.work(cluster, { name: `${shape.name}-${size}-${run}`, size, scaled, measure, undo });
+      }
+      context.tell(`${shape.name}, ${side}, size ${size}: ${samples.map(digits).join(', ')} ms`);
+      return median(samples);
+    };
+
+    await warmUp(cluster, scaled(pods));
+    await first.setUp?.(cluster);
+    const costs: number[][] = [];
+    for (const size of sizes) {
+      await first.grow?.(cluster, size);
+      const ofSize: number[] = [];
+      for (const shape of group) ofSize.push(await costMs(shape, size));
+      costs.push(ofSize);
     }
-    return median(samples);
+    return costs;
   } finally {
     await cleanUp();
   }

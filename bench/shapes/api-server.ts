@@ -16,10 +16,11 @@ import { eventually } from '@kubelab/component-base/testing';
 import { byWorkers } from '../beside/trial.ts';
 import type { Cluster } from './cluster.ts';
 import { NAMESPACE, selectorOf } from './objects.ts';
-import type { Shapes } from './shape.ts';
+import { MANY_PODS, type Shapes } from './shape.ts';
 
 const CRDS_PER_GROUP = 5;
 const PAGE_ITEMS = 100;
+const ENFORCED_MS = 120_000;
 const RBAC = 'rbac.authorization.k8s.io';
 const CONFIG_MAPS = `/api/v1/namespaces/${NAMESPACE}/configmaps`;
 
@@ -58,7 +59,7 @@ export const apiServerShapes: Shapes = {
     size: 300,
     has: 'CRDs of 110 kB',
     per: 'new CRD',
-    prepare: (cluster, size) => byWorkers(size, (i) => addDefinition(cluster, 'installed', i)),
+    grow: (cluster, size) => cluster.addUpTo('CRDs', size, (i) => addDefinition(cluster, 'installed', i)),
     async work(cluster, { name, size, scaled, measure }) {
       const added: string[] = [];
       await measure(scaled(10), async () => {
@@ -89,10 +90,8 @@ export const apiServerShapes: Shapes = {
     },
   },
   'paged-list': {
-    size: 3000,
-    has: 'pods',
+    ...MANY_PODS,
     per: 'listed pod',
-    prepare: (cluster, size) => cluster.fill(size),
     async work(cluster, { name, size, scaled, measure }) {
       const listCount = Math.ceil(scaled(15_000) / size);
       const limit = Math.min(PAGE_ITEMS, Math.ceil(size / 2));
@@ -122,7 +121,7 @@ export const apiServerShapes: Shapes = {
     size: 400,
     has: 'Secrets of 300 kB',
     per: 'Secret written twice',
-    prepare: (cluster, size) => cluster.createMany(Secret, 'release', size, releaseOf),
+    grow: (cluster, size) => cluster.createMany(Secret, 'release', size, releaseOf),
     async work(cluster, { name, scaled, measure }) {
       await measure(scaled(20), async () => {
         await cluster.createMany(Secret, name, scaled(20), releaseOf);
@@ -137,11 +136,13 @@ export const apiServerShapes: Shapes = {
     size: 400,
     has: 'RoleBindings',
     per: 'authorized request',
-    async prepare(cluster, size) {
+    async setUp(cluster) {
       await cluster.create(ConfigMap, 'settings');
       await cluster.create(Role, 'reader', {
         rules: [{ apiGroups: [''], resources: ['configmaps'], verbs: ['get'] }],
       });
+    },
+    async grow(cluster, size) {
       await cluster.createMany(RoleBinding, 'reader', size, (i) => ({
         roleRef: { apiGroup: RBAC, kind: 'Role', name: 'reader' },
         subjects: [{ apiGroup: RBAC, kind: 'User', name: `user-${i}` }],
@@ -159,7 +160,7 @@ export const apiServerShapes: Shapes = {
     size: 400,
     has: 'admission policies',
     per: 'ConfigMap',
-    async prepare(cluster, size) {
+    async grow(cluster, size) {
       const resourceRules = [
         { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] },
       ];
@@ -172,14 +173,18 @@ export const apiServerShapes: Shapes = {
       await cluster.createMany(ValidatingAdmissionPolicyBinding, 'policy', size, (i) => ({
         spec: { policyName: `policy-${i}`, validationActions: ['Deny'] },
       }));
+      const denied = { metadata: { name: 'empty', labels: { app: `app-${size - 1}` } } };
+      const create = () => must(cluster.wire).send('POST', `${CONFIG_MAPS}?dryRun=All`, denied);
+      const isDenied = async () => /status 422/.test(await create().then(() => '', String));
+      await eventually('the last policy is enforced', isDenied, ENFORCED_MS);
     },
-    async work(cluster, { name, size, scaled, measure }) {
+    async work(cluster, { name, size, scaled, measure, undo }) {
       const bodyOf = (i: number) => ({
         metadata: { labels: { app: `app-${i % size}` } },
         data: { key: 'value' },
       });
       await measure(scaled(400), () => cluster.createMany(ConfigMap, name, scaled(400), bodyOf));
-      await byWorkers(scaled(400), (i) => cluster.delete(ConfigMap, `${name}-${i}`));
+      await undo(() => byWorkers(scaled(400), (i) => cluster.delete(ConfigMap, `${name}-${i}`)));
     },
   },
 };

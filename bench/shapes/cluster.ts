@@ -22,8 +22,11 @@ import type { Wire } from '../beside/wire.ts';
 import { HOSTNAME, NAMESPACE, type PodSettings, templateOf } from './objects.ts';
 
 const WAIT_MS = 600_000;
-const POLL_MS = 20;
+const POLL_MS = 50;
 const PODS_PER_NODE = 50;
+
+/** The app whose pods `playKubelet` ignores. That saves time where their status does not matter. */
+export const NEVER_STARTED = 'never-started';
 
 type CachedPod = DeepReadonly<Pod>;
 
@@ -34,6 +37,7 @@ export class Cluster {
   readonly wire: Wire | undefined;
   readonly #informers: InformerFactory;
   readonly #stop = new AbortController();
+  readonly #createdCounts = new Map<string, number>();
   #failure: Error | undefined;
 
   constructor(client: KubeClient, wire?: Wire) {
@@ -75,7 +79,7 @@ export class Cluster {
     };
     const observe = (pod: CachedPod) => {
       const step = `${pod.metadata.uid} ${isTerminating(pod)}`;
-      if (!pod.spec.nodeName || handled.has(step)) return;
+      if (!pod.spec.nodeName || pod.metadata.labels?.['app'] === NEVER_STARTED || handled.has(step)) return;
       handled.add(step);
       act(pod)
         .catch(ignoring('NotFound', 'Conflict'))
@@ -140,14 +144,23 @@ export class Cluster {
     return this.client.create(type, object as NewObject<T>, { timeoutMs: WAIT_MS });
   }
 
-  /** Creates `prefix-0`, `prefix-1` and so on. */
+  /** Calls `add` for the indexes below `count`, except those that an earlier call for `what` has added. */
+  addUpTo(what: string, count: number, add: (i: number) => Promise<unknown>): Promise<void> {
+    const first = this.#createdCounts.get(what) ?? 0;
+    this.#createdCounts.set(what, count);
+    return byWorkers(count - first, (i) => add(first + i));
+  }
+
+  /** Creates `prefix-0`, `prefix-1` and so on. A later call with a higher count creates the rest. */
   createMany<T extends KubeObject>(
     type: ResourceType<T>,
     prefix: string,
     count: number,
     bodyOf: (i: number) => Partial<NewObject<T>> = () => ({}),
   ): Promise<void> {
-    return byWorkers(count, (i) => this.create(type, `${prefix}-${i}`, bodyOf(i)));
+    return this.addUpTo(`${type.kind} ${prefix}`, count, (i) =>
+      this.create(type, `${prefix}-${i}`, bodyOf(i)),
+    );
   }
 
   patch(type: ResourceType, name: string, patch: object): Promise<unknown> {
@@ -180,11 +193,9 @@ export class Cluster {
     }));
   }
 
-  /** Creates enough nodes for this many pods and a shape's work, and returns their number. */
-  async addNodesFor(podCount: number): Promise<number> {
-    const count = 2 + Math.ceil(podCount / PODS_PER_NODE);
-    await this.addNodes(count);
-    return count;
+  /** Creates enough nodes for this many pods and a shape's work. */
+  addNodesFor(podCount: number): Promise<void> {
+    return this.addNodes(2 + Math.ceil(podCount / PODS_PER_NODE));
   }
 
   /** Creates pods without a controller, and waits until they are Ready. */
@@ -199,8 +210,8 @@ export class Cluster {
 
   /** Creates nodes with `podCount` pods of the app `filler`. */
   async fill(podCount: number): Promise<void> {
-    const nodeCount = await this.addNodesFor(podCount);
-    await this.addPods('filler', podCount, (i) => ({ nodeName: `node-${i % nodeCount}` }));
+    await this.addNodesFor(podCount);
+    await this.addPods('filler', podCount, (i) => ({ nodeName: `node-${Math.floor(i / PODS_PER_NODE)}` }));
   }
 }
 

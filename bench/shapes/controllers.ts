@@ -20,23 +20,28 @@ import { byWorkers } from '../beside/trial.ts';
 import type { Cluster } from './cluster.ts';
 import { budgetOf, NAMESPACE, selectorOf, serviceOf, templateOf, workloadOf } from './objects.ts';
 import { deploy } from './scheduling.ts';
-import type { Shapes } from './shape.ts';
+import { MANY_PODS, type Shapes } from './shape.ts';
 
 const PODS_PER_APP = 10;
 const EVICTION_MS = 120_000;
 
 const addNodesFor = (cluster: Cluster, size: number) => cluster.addNodesFor(size);
-const fill = (cluster: Cluster, size: number) => cluster.fill(size);
 const jobOf = (app: string) => ({ template: templateOf(app, { restartPolicy: 'Never' }) });
 
 /** Creates apps that each have a Deployment, a Service and a PodDisruptionBudget. */
 function addApps(cluster: Cluster, prefix: string, count: number): Promise<void> {
-  return byWorkers(count, async (i) => {
+  return cluster.addUpTo(`apps ${prefix}`, count, async (i) => {
     const app = `${prefix}-${i}`;
     await cluster.create(Service, app, serviceOf(app));
     await cluster.create(PodDisruptionBudget, app, budgetOf(app));
     await deploy(cluster, app, PODS_PER_APP);
   });
+}
+
+async function scaleWeb(cluster: Cluster, replicas: number): Promise<void> {
+  await cluster.addNodesFor(replicas);
+  await cluster.patch(Deployment, 'web', { spec: { replicas } });
+  await cluster.untilPods('web', replicas);
 }
 
 function untilComplete(cluster: Cluster, count: number): Promise<unknown> {
@@ -55,7 +60,7 @@ function addCronJobs(cluster: Cluster, prefix: string, count: number): Promise<v
 
 async function addNamespaces(cluster: Cluster, prefix: string, count: number): Promise<void> {
   await cluster.createMany(Namespace, prefix, count);
-  await cluster.createMany(ConfigMap, 'settings', count, (i) => ({
+  await cluster.createMany(ConfigMap, prefix, count, (i) => ({
     metadata: { namespace: `${prefix}-${i}` },
   }));
 }
@@ -65,7 +70,7 @@ export const controllerShapes: Shapes = {
     size: 3000,
     has: 'pods in apps with a Service and a budget',
     per: 'pod',
-    async prepare(cluster, size) {
+    async grow(cluster, size) {
       await cluster.addNodesFor(size);
       await addApps(cluster, 'app', Math.ceil(size / PODS_PER_APP));
     },
@@ -79,10 +84,8 @@ export const controllerShapes: Shapes = {
     },
   },
   'claim-deletion': {
-    size: 3000,
-    has: 'pods',
+    ...MANY_PODS,
     per: 'unused claim',
-    prepare: fill,
     async work(cluster, { name, scaled, measure }) {
       const spec = {
         storageClassName: '',
@@ -94,14 +97,11 @@ export const controllerShapes: Shapes = {
     },
   },
   quota: {
-    size: 3000,
+    ...MANY_PODS,
     has: 'pods under one quota',
     per: 'pod created and deleted',
-    async prepare(cluster, size) {
-      await cluster.fill(size);
+    async work(cluster, { name, size, scaled, measure, undo }) {
       await cluster.create(ResourceQuota, 'quota', { spec: { hard: { pods: '1M', 'requests.cpu': '1M' } } });
-    },
-    async work(cluster, { name, size, scaled, measure }) {
       // A count such as 3000 is written as 3k.
       const counts = [`${size}`, `${size / 1000}k`];
       const untilCounted = () =>
@@ -116,17 +116,21 @@ export const controllerShapes: Shapes = {
         }
         await untilCounted();
       });
+      await undo(async () => {
+        await cluster.delete(ResourceQuota, 'quota');
+        await cluster.untilCount(ResourceQuota, 'quota', 0);
+      });
     },
   },
   rollout: {
     size: 400,
     has: 'replicas behind a Service',
     per: 'replaced pod',
-    async prepare(cluster, size) {
-      await cluster.addNodesFor(size);
+    async setUp(cluster) {
       await cluster.create(Service, 'web', serviceOf('web'));
-      await deploy(cluster, 'web', size);
+      await deploy(cluster, 'web', 0);
     },
+    grow: scaleWeb,
     work: (cluster, { name, size, measure }) =>
       measure(size, async () => {
         await cluster.patch(Deployment, 'web', {
@@ -143,64 +147,68 @@ export const controllerShapes: Shapes = {
     size: 400,
     has: 'ordered replicas',
     per: 'pod',
-    prepare: addNodesFor,
-    async work(cluster, { name, size, measure }) {
+    grow: addNodesFor,
+    async work(cluster, { name, size, measure, undo }) {
       await measure(size, async () => {
         await cluster.create(StatefulSet, name, workloadOf(name, size));
         await cluster.untilPods(name, size);
       });
-      await cluster.deleteWorkload(StatefulSet, name);
+      await undo(() => cluster.deleteWorkload(StatefulSet, name));
     },
   },
   daemonset: {
     size: 400,
     has: 'nodes',
     per: 'pod',
-    prepare: (cluster, size) => cluster.addNodes(size),
-    async work(cluster, { name, size, measure }) {
+    grow: (cluster, size) => cluster.addNodes(size),
+    async work(cluster, { name, size, measure, undo }) {
       await measure(size, async () => {
         await cluster.create(DaemonSet, name, {
           spec: { selector: selectorOf(name), template: templateOf(name) },
         });
         await cluster.untilPods(name, size);
       });
-      await cluster.deleteWorkload(DaemonSet, name);
+      await undo(() => cluster.deleteWorkload(DaemonSet, name));
     },
   },
   'indexed-job': {
     size: 400,
     has: 'completions',
     per: 'pod',
-    prepare: addNodesFor,
-    async work(cluster, { name, size, measure }) {
+    grow: addNodesFor,
+    async work(cluster, { name, size, measure, undo }) {
       const spec = { ...jobOf(name), completionMode: 'Indexed', completions: size, parallelism: 20 };
       await measure(size, async () => {
         await cluster.create(Job, name, { spec });
         await untilComplete(cluster, 1);
       });
-      await cluster.deleteWorkload(Job, name);
-      await untilComplete(cluster, 0);
+      await undo(async () => {
+        await cluster.deleteWorkload(Job, name);
+        await untilComplete(cluster, 0);
+      });
     },
   },
   jobs: {
     size: 400,
     has: 'Jobs',
     per: 'Job',
-    prepare: addNodesFor,
-    async work(cluster, { name, size, measure }) {
+    grow: addNodesFor,
+    async work(cluster, { name, size, measure, undo }) {
       await measure(size, async () => {
         await cluster.createMany(Job, name, size, () => ({ spec: jobOf(name) }));
         await untilComplete(cluster, size);
       });
-      await cluster.deleteMany(Job, name, size);
-      await cluster.untilPods(name, 0);
+      await undo(async () => {
+        await cluster.deleteMany(Job, name, size);
+        await cluster.untilPods(name, 0);
+      });
     },
   },
   cronjobs: {
     size: 400,
     has: 'CronJobs',
     per: 'CronJob created and deleted',
-    prepare: (cluster, size) => addCronJobs(cluster, 'idle', size),
+    grow: (cluster, size) => addCronJobs(cluster, 'idle', size),
     work: (cluster, { name, scaled, measure }) =>
       measure(scaled(100), async () => {
         await addCronJobs(cluster, name, scaled(100));
@@ -211,7 +219,7 @@ export const controllerShapes: Shapes = {
     size: 400,
     has: 'namespaces',
     per: 'namespace created and deleted',
-    prepare: (cluster, size) => addNamespaces(cluster, 'team', size),
+    grow: (cluster, size) => addNamespaces(cluster, 'team', size),
     work: (cluster, { name, scaled, measure }) =>
       measure(scaled(20), async () => {
         await addNamespaces(cluster, name, scaled(20));
@@ -222,11 +230,11 @@ export const controllerShapes: Shapes = {
     size: 400,
     has: 'replicas with a budget',
     per: 'evicted pod',
-    async prepare(cluster, size) {
-      await cluster.addNodesFor(size);
+    async setUp(cluster) {
       await cluster.create(PodDisruptionBudget, 'web', budgetOf('web'));
-      await deploy(cluster, 'web', size);
+      await deploy(cluster, 'web', 0);
     },
+    grow: scaleWeb,
     async work(cluster, { size, measure }) {
       const pods = await cluster.untilPods('web', size);
       const node = pods[0]?.spec.nodeName ?? '';

@@ -26,7 +26,7 @@ export const nodeShapes: Shapes = {
     has: 'Services',
     per: 'hollow pod',
     lab: { driver: 'hollow', nodes: () => 3 },
-    prepare: (cluster, size) => cluster.createMany(Service, 'idle', size, (i) => serviceOf(`idle-${i}`)),
+    grow: (cluster, size) => cluster.createMany(Service, 'idle', size, (i) => serviceOf(`idle-${i}`)),
     async work(cluster, { name, scaled, measure }) {
       await measure(scaled(100), () => deploy(cluster, name, scaled(100)));
       await cluster.deleteWorkload(Deployment, name);
@@ -37,7 +37,7 @@ export const nodeShapes: Shapes = {
     has: 'Services',
     per: 'endpoint change',
     lab: { driver: 'netns', nodes: () => 1 },
-    async prepare(cluster, size) {
+    async grow(cluster, size) {
       await cluster.createMany(Service, 'web', size, () => ({ spec: { ports: [{ port: 80 }] } }));
       await cluster.createMany(EndpointSlice, 'web', size, (i) => ({
         metadata: { labels: { [SERVICE_NAME_LABEL]: `web-${i}` } },

@@ -11,7 +11,7 @@ import {
   StorageClass,
 } from '@kubelab/api';
 import { byWorkers } from '../beside/trial.ts';
-import type { Cluster } from './cluster.ts';
+import { type Cluster, NEVER_STARTED } from './cluster.ts';
 import { HOSTNAME, NAMESPACE, type PodSettings, selectorOf, templateOf, workloadOf } from './objects.ts';
 import type { Shape, Shapes } from './shape.ts';
 
@@ -28,9 +28,10 @@ function preemption(settingsOf: (app: string) => PodSettings): Shape {
   return {
     size: 320,
     has: 'full nodes',
+    sharedCluster: 'full nodes',
     per: 'preemptor',
-    async prepare(cluster, size) {
-      await cluster.create(PriorityClass, 'high', { value: 1000 });
+    setUp: (cluster) => cluster.create(PriorityClass, 'high', { value: 1000 }),
+    async grow(cluster, size) {
       await cluster.addNodes(size);
       await cluster.addPods('low', size * CPUS_PER_NODE, low);
     },
@@ -57,16 +58,15 @@ function placement(settingsOf: (app: string) => PodSettings): Shape {
     size: 1000,
     has: 'nodes with pods',
     per: 'pod',
-    async prepare(cluster, size) {
+    async grow(cluster, size) {
       await cluster.addNodes(size);
-      await cluster.addPods('filler', size * 2, (i) => ({
-        nodeName: `node-${i % size}`,
-        ...settingsOf('filler'),
-      }));
+      await cluster.createMany(Pod, NEVER_STARTED, size * 2, (i) =>
+        templateOf(NEVER_STARTED, { nodeName: `node-${Math.floor(i / 2)}`, ...settingsOf(NEVER_STARTED) }),
+      );
     },
-    async work(cluster, { name, scaled, measure }) {
+    async work(cluster, { name, scaled, measure, undo }) {
       await measure(scaled(50), () => deploy(cluster, name, scaled(50), settingsOf(name)));
-      await cluster.deleteWorkload(Deployment, name);
+      await undo(() => cluster.deleteWorkload(Deployment, name));
     },
   };
 }
@@ -81,9 +81,13 @@ export async function deploy(
   await cluster.untilPods(name, replicas);
 }
 
-async function addPending(cluster: Cluster, replicas: number, settings: PodSettings): Promise<void> {
+async function addEmptyDeployment(cluster: Cluster, settings: PodSettings): Promise<void> {
   await cluster.addNodes(FEW_NODES);
-  await cluster.create(Deployment, 'pending', workloadOf('pending', replicas, settings));
+  await deploy(cluster, 'pending', 0, settings);
+}
+
+async function scalePending(cluster: Cluster, replicas: number): Promise<void> {
+  await cluster.patch(Deployment, 'pending', { spec: { replicas } });
   await cluster.untilPods(
     'pending',
     replicas,
@@ -122,7 +126,8 @@ export const schedulingShapes: Shapes = {
     size: 200,
     has: 'pods that anti-affinity keeps pending',
     per: 'unrelated pod',
-    prepare: (cluster, size) => addPending(cluster, FEW_NODES + size, onePerNode('pending')),
+    setUp: (cluster) => addEmptyDeployment(cluster, onePerNode('pending')),
+    grow: (cluster, size) => scalePending(cluster, FEW_NODES + size),
     async work(cluster, { name, scaled, measure }) {
       const count = scaled(20);
       await measure(count, async () => {
@@ -137,7 +142,8 @@ export const schedulingShapes: Shapes = {
     size: 200,
     has: 'pods that fit nowhere',
     per: 'unrelated pod',
-    prepare: (cluster, size) => addPending(cluster, size, { cpu: '100' }),
+    setUp: (cluster) => addEmptyDeployment(cluster, { cpu: '100' }),
+    grow: scalePending,
     work: (cluster, { name, scaled, measure }) =>
       measure(scaled(100), async () => {
         await cluster.addPods(name, scaled(100));
@@ -148,12 +154,13 @@ export const schedulingShapes: Shapes = {
     size: 1000,
     has: 'local volumes',
     per: 'StatefulSet pod',
-    async prepare(cluster, size) {
-      await cluster.addNodes(nodesForVolumes(size));
-      await cluster.create(StorageClass, 'local', {
+    setUp: (cluster) =>
+      cluster.create(StorageClass, 'local', {
         provisioner: 'kubernetes.io/no-provisioner',
         volumeBindingMode: 'WaitForFirstConsumer',
-      });
+      }),
+    async grow(cluster, size) {
+      await cluster.addNodes(nodesForVolumes(size));
       await addVolumes(cluster, 'volume', size, nodesForVolumes(size));
     },
     async work(cluster, { name, size, scaled, measure }) {
