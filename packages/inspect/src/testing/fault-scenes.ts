@@ -251,6 +251,10 @@ export const FAULT_SCENES: Record<string, Scene> = {
     'Service/a',
     one('a', { container: ports({ name: 'metrics', containerPort: 9100 }), pod: { listens: [9100] } }),
   ),
+  'a Service for metrics that are turned off': scene(
+    'Service/metrics',
+    one('metrics', { container: declares(80), pod: { listens: [] } }),
+  ),
   'a program that opens no port': scene(
     'Service/a',
     one('a', { container: declares(80), pod: { listens: [] } }),

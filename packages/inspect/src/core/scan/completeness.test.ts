@@ -14,6 +14,7 @@ fc.configureGlobal({ seed: Number(process.env['SEED'] ?? 1) });
 /** States that are usually chosen on purpose, as `KIND/cause`. The scan may show these as notes instead. */
 const INTENDED = [
   'CronJob/concurrency',
+  'Gateway/route',
   'HorizontalPodAutoscaler/limit',
   'HorizontalPodAutoscaler/target',
   'Job/failed',

@@ -30,7 +30,7 @@ export interface Diagnosis {
   readonly details: readonly string[];
   /** The reads that failed. */
   readonly unread: readonly string[];
-  /** Always set if the outcome is `problem`, and also for a completed pod. */
+  /** Always set if the outcome is `problem`, and also for a completed pod and for a Service that may be unused on purpose. */
   readonly explanation: Explanation | undefined;
 }
 
@@ -39,11 +39,13 @@ export function diagnose(facts: Facts): Diagnosis {
   const found = find(facts);
   const unread = (facts.unread ?? []).map(safe);
   if ('cause' in found) {
-    const { cause, answer } = found;
+    const { cause, answer, weight } = found;
     const explanation = sanitized(found);
+    // The scan only notes a Service that may be unused on purpose, such as one for metrics that are turned off.
+    const mayBeIntended = weight === 'note' && facts.subject.kind === 'Service';
     if (isProblem(explanation) || unread.length === 0)
       return {
-        outcome: cause === 'completed' ? 'healthy' : 'problem',
+        outcome: cause === 'completed' ? 'healthy' : mayBeIntended ? 'unknown' : 'problem',
         summary: safe(answer),
         details: [],
         unread,
