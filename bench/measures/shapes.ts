@@ -213,13 +213,14 @@ async function cpuMsOf(pids: readonly number[], work: () => Promise<unknown>): P
       if ((await usedDuring(QUIET_MS)) < QUIET_CPU_MS + idleShare * QUIET_MS) return;
   };
   await untilQuiet(0);
-  // Take the lower of two readings, because a garbage collection would inflate one.
-  const idleShare = Math.min(await usedDuring(IDLE_MS), await usedDuring(IDLE_MS)) / IDLE_MS;
+  const idleShare = (await usedDuring(IDLE_MS)) / IDLE_MS;
   const [startMs, beforeMs] = [performance.now(), await usedMs()];
   await work();
   await untilQuiet(idleShare);
   const totalMs = (await usedMs()) - beforeMs;
-  const idleMs = idleShare * (performance.now() - startMs);
+  const tookMs = performance.now() - startMs;
+  // Take the lower of two readings, because a garbage collection or delayed work would inflate one.
+  const idleMs = tookMs * Math.min(idleShare, (await usedDuring(IDLE_MS)) / IDLE_MS);
   // If the work is tiny, the estimate may exceed the total.
   return idleMs < totalMs ? totalMs - idleMs : totalMs;
 }
