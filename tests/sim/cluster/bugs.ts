@@ -1,97 +1,104 @@
-/** Bugs that the simulation must find when they are planted, one at a time. */
+/** Bugs that can be planted, to measure what the simulation finds. */
+import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { UsageError } from '@kubelab/component-base';
 import type { PlantedBug } from '../testing/planted.ts';
+import { CONTROLLER_GUARDS, SCHEDULER_GUARDS } from './guards.ts';
 
-interface ClusterBug extends PlantedBug {
-  /** True if no seed is known to find the bug, so that no test demands it. */
-  readonly isMissed?: boolean;
-}
+/**
+ * Replacements by file and by name. In `to`, `$&` stands for `from`, and the code must behave as before while `BUG`
+ * is false. `seed` is a seed that finds the bug, and is tried first.
+ */
+export type Edits = Record<string, Record<string, readonly [from: string, to: string, seed?: number]>>;
 
-export const CLUSTER_BUGS: readonly ClusterBug[] = [
-  {
-    name: 'relist-misses-deletions',
-    seed: 4,
-    file: 'client/src/informer/informer.ts',
-    from: 'for (const key of gone) this.#removeKey(key);',
-    to: '',
-  },
-  {
-    name: 'address-taken-from-cache',
-    seed: 15,
-    file: 'apiserver/src/objects/objects.ts',
-    from: '[storeKey, ...claims.map((claim) => claim.key)].map((absent)',
-    to: '[storeKey].map((absent)',
-  },
-  {
-    name: 'pod-bound-again',
-    seed: 27,
-    file: 'apiserver/src/subresources/binding.ts',
-    from: 'if (pod.spec.nodeName) {',
-    to: 'if (false) {',
-  },
-  {
-    name: 'failed-binding-not-retried',
-    seed: 8,
-    file: 'scheduler/src/scheduler.ts',
-    from: 'this.#retry(queued, `binding rejected:',
-    to: 'void (queued, `binding rejected:',
-  },
-  {
-    name: 'kubelet-deletes-by-name',
-    isMissed: true,
-    file: 'kubelet/src/pods/pod-worker.ts',
-    from: 'const preconditions = { uid: this.uid };',
-    to: 'const preconditions = {};',
-  },
-  {
-    name: 'pod-stays-unready',
-    seed: 139,
-    file: 'kubelet/src/pods/status-writer.ts',
-    from: 'return inApi !== undefined && inApi.status !== ours.status;',
-    to: 'return false;',
-  },
-  {
-    name: 'finalizer-before-status',
-    file: 'controller-manager/src/job/controller.ts',
-    from: 'await writeStatus(job,',
-    to: 'await allOrThrow(plan.release.map(release)); await writeStatus(job,',
-  },
-  {
-    name: 'collector-trusts-cache',
-    seed: 53,
-    file: 'controller-manager/src/garbage-collector/controller.ts',
-    from: "if (absent.has(owner, namespace)) return 'absent';",
-    to: "if (graph.get(owner.uid) === undefined) return 'absent';",
-  },
-  {
-    name: 'taint-stays',
-    seed: 10,
-    file: 'controller-manager/src/node-lifecycle/controller.ts',
-    from: 'const waitMs = await taint(node);',
-    // Only a change of readiness removes an eviction taint, so a failed write or a new leader leaves it there.
-    to: `const isOld = readiness(node) === 'True' && lastReadiness.get(name) === 'True' && hasEvictionTaint(node);
-      const waitMs = isOld ? undefined : await taint(node).catch(() => undefined);`,
-  },
-  {
-    name: 'eviction-is-forced',
-    seed: 26,
-    file: 'controller-manager/src/shared/pod-condition.ts',
-    from: 'await client.delete(Pod, refOf(pod), {',
-    to: 'await client.delete(Pod, refOf(pod), { gracePeriodSeconds: 0,',
-  },
+const bugsIn = (folder: string, edits: Edits): PlantedBug[] =>
+  Object.entries(edits).flatMap(([file, bugs]) =>
+    Object.entries(bugs).map(([name, [from, to, seed]]) => ({
+      name,
+      file: folder + file,
+      from,
+      to,
+      ...(seed && { seed }),
+    })),
+  );
+
+export const GUARDS = [
+  ...bugsIn('controller-manager/src/', CONTROLLER_GUARDS),
+  ...bugsIn('scheduler/src/', SCHEDULER_GUARDS),
 ];
 
-/** Changes the bug's source file as Node.js loads it. The file on disk stays as it is. */
-export function plant(name: string): void {
-  const bug = CLUSTER_BUGS.find((one) => one.name === name);
+export const CLUSTER_BUGS = bugsIn('', {
+  'client/src/informer/informer.ts': {
+    'relist-misses-deletions': ['for (const key of gone)', '$& if (!BUG)'],
+  },
+  'apiserver/src/objects/objects.ts': {
+    'address-taken-from-cache': [
+      '].map((absent)',
+      '].filter((key) => key === storeKey || !BUG).map((absent)',
+    ],
+  },
+  'apiserver/src/subresources/binding.ts': { 'pod-bound-again': ['if (pod.spec.nodeName', '$& && !BUG'] },
+  'scheduler/src/scheduler.ts': {
+    'failed-binding-not-retried': ['this.#retry(queued, `binding rejected:', 'if (!BUG) $&'],
+  },
+  'scheduler/src/shell/bind.ts': {
+    'server-error-frees-room': ['error.maybeSent : isServerError(error)', '$& && !BUG', 72],
+  },
+  'controller-manager/src/cron-job/controller.ts': {
+    'unseen-job-is-missing': ['[...cached, ...unseen]', 'unseen.length > 0 && BUG ? cached : $&', 33],
+  },
+  'controller-manager/src/node-ipam/controller.ts': {
+    'failed-write-frees-cidr': ['inDoubt.set(name,', 'if (!BUG) $&', 63],
+  },
+  'kubelet/src/pods/pod-worker.ts': {
+    'kubelet-deletes-by-name': [
+      'const preconditions = { uid: this.uid }',
+      'const preconditions = BUG ? {} : { uid: this.uid }',
+    ],
+  },
+  'kubelet/src/pods/status-writer.ts': {
+    'pod-stays-unready': ['inApi !== undefined && inApi.status !== ours.status', '$& && !BUG'],
+  },
+  'controller-manager/src/node-lifecycle/controller.ts': {
+    // Only a change of readiness removes an eviction taint, so a failed write or a new leader leaves it there.
+    'taint-stays': [
+      'const waitMs = await taint(node);',
+      `const isOld = readiness(node) === 'True' && lastReadiness.get(name) === 'True' && hasEvictionTaint(node);
+      const waitMs = isOld && BUG ? undefined : await taint(node).catch((error) => { if (!BUG) throw error; });`,
+    ],
+  },
+  'controller-manager/src/shared/pod-condition.ts': {
+    'eviction-is-forced': [
+      'await client.delete(Pod, refOf(pod), ',
+      'if (BUG) await client.delete(Pod, refOf(pod), { gracePeriodSeconds: 0 }); else $&',
+    ],
+  },
+});
+
+/** The planted bugs that are switched on, and those whose `BUG` the current run has evaluated. */
+export const switches = { active: new Set<string>(), reached: new Set<string>() };
+
+export function bugNamed(name: string): PlantedBug {
+  const bug = [...CLUSTER_BUGS, ...GUARDS].find((one) => one.name === name);
   if (bug === undefined) throw new UsageError(`unknown bug "${name}"`);
+  return bug;
+}
+
+/** Changes the bugs' source files as Node.js loads them. The files on disk stay as they are. */
+export function plant(bugs: readonly PlantedBug[]): void {
+  const isBugActive = (name: string) => switches.reached.add(name) && switches.active.has(name);
+  Object.assign(globalThis, { isBugActive });
+  const sources = new Map<string, string>();
+  for (const { name, file, from, to } of bugs) {
+    const url = new URL(`../../../packages/${file}`, import.meta.url);
+    const source = sources.get(url.href) ?? readFileSync(url, 'utf8');
+    if (source.split(from).length !== 2) throw new Error(`${name}: "${from}" must occur once in ${file}`);
+    sources.set(url.href, source.replace(from, to.replaceAll('BUG', `isBugActive('${name}')`)));
+  }
   registerHooks({
     load(url, context, next) {
-      const loaded = next(url, context);
-      if (!url.endsWith(`/packages/${bug.file}`)) return loaded;
-      const source = Buffer.from(loaded.source as Uint8Array).toString();
-      return { ...loaded, source: source.replace(bug.from, bug.to) };
+      const [loaded, source] = [next(url, context), sources.get(url)];
+      return source === undefined ? loaded : { ...loaded, source };
     },
   });
 }

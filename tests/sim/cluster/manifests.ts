@@ -13,6 +13,7 @@ import {
   Service,
   StatefulSet,
 } from '@kubelab/api';
+import { NODE_CPUS } from './world/cluster.ts';
 import type { World } from './world/world.ts';
 
 export interface Manifest {
@@ -23,6 +24,9 @@ export interface Manifest {
 export const NAMESPACE = 'app';
 export const HOLLOW = 'hollow.kubelab.dev/';
 const STORAGE = { storage: '1Gi' };
+/** A container with these resources leaves no room on its node for another such container. */
+export const WHOLE_NODE = { resources: { requests: { cpu: String(NODE_CPUS) } } };
+export const URGENT = 'urgent';
 
 function manifest<T extends KubeObject & { spec?: unknown }>(
   type: ResourceType<T>,
@@ -33,7 +37,7 @@ function manifest<T extends KubeObject & { spec?: unknown }>(
   return { type, object };
 }
 
-function template(app: string, behaviour: Record<string, string> = {}, container = {}) {
+export function template(app: string, behaviour: Record<string, string> = {}, container = {}) {
   const annotations = Object.fromEntries(
     Object.entries(behaviour).map(([name, value]) => [HOLLOW + name, value]),
   );
@@ -91,30 +95,44 @@ export function canary(replicas: number): NewObject<Deployment> {
   return { metadata: { name: 'canary', namespace: 'default' }, spec };
 }
 
-export const WORKLOADS: Readonly<Record<string, (world: World) => Manifest[]>> = {
-  Deployment: (world) => [
-    manifest(Deployment, 'web', {
-      ...servers(world, 'web'),
-      replicas: world.pick([2, 3]),
-      revisionHistoryLimit: world.pick([0, 2]),
-      strategy: world.pick([{}, { type: 'Recreate' }, { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } }]),
+/** Returns a claim template, and the volumes for a class that has no provisioner. */
+export function storage(storageClassName: string) {
+  const common = { storageClassName, accessModes: ['ReadWriteOnce'] };
+  const volumes = (storageClassName.startsWith('manual') ? ['a', 'b', 'c', 'd'] : []).map((id) =>
+    manifest(PersistentVolume, `${storageClassName}-${id}`, {
+      ...common,
+      capacity: STORAGE,
+      csi: { driver: 'shared.storage.kubelab.dev', volumeHandle: `pvc-${id}` },
     }),
-    service(world, 'web', 'web'),
-    manifest(PodDisruptionBudget, 'web', { minAvailable: 1, selector: { matchLabels: { app: 'web' } } }),
-  ],
+  );
+  const claim = { metadata: { name: 'data' }, spec: { ...common, resources: { requests: STORAGE } } };
+  return { volumes, claim };
+}
+
+export const WORKLOADS: Readonly<Record<string, (world: World) => Manifest[]>> = {
+  Deployment(world) {
+    const strategy = world.pick([
+      {},
+      { type: 'Recreate' },
+      { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
+    ]);
+    return [
+      manifest(Deployment, 'web', {
+        // The default strategy needs room for one more pod.
+        ...servers(world, 'web', Object.keys(strategy).length > 0 ? WHOLE_NODE : {}),
+        replicas: world.pick([2, 3]),
+        revisionHistoryLimit: world.pick([0, 2]),
+        strategy,
+      }),
+      service(world, 'web', 'web'),
+      manifest(PodDisruptionBudget, 'web', { minAvailable: 1, selector: { matchLabels: { app: 'web' } } }),
+    ];
+  },
   StatefulSet(world) {
     // The first two classes are provisioned. The others bind to existing volumes: at once, or in the scheduler.
     const storageClassName = world.pick(['standard', 'shared', 'manual', 'manual-late']);
-    const common = { storageClassName, accessModes: ['ReadWriteOnce'] };
     const policy = () => world.pick(['Retain', 'Delete']);
-    const volumes = (storageClassName.startsWith('manual') ? ['a', 'b', 'c', 'd'] : []).map((id) =>
-      manifest(PersistentVolume, `${storageClassName}-${id}`, {
-        ...common,
-        capacity: STORAGE,
-        csi: { driver: 'shared.storage.kubelab.dev', volumeHandle: `pvc-${id}` },
-      }),
-    );
-    const claim = { metadata: { name: 'data' }, spec: { ...common, resources: { requests: STORAGE } } };
+    const { volumes, claim } = storage(storageClassName);
     const set = manifest(StatefulSet, 'db', {
       ...servers(world, 'db', { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
       replicas: 2,
@@ -132,7 +150,12 @@ export const WORKLOADS: Readonly<Record<string, (world: World) => Manifest[]>> =
       },
     }),
   ],
-  Job: (world) => [manifest(Job, 'task', jobSpec(world, 'task', world.pick([2, 4])))],
+  Job: (world) => [
+    manifest(Job, 'task', {
+      ...jobSpec(world, 'task', world.pick([2, 4])),
+      ttlSecondsAfterFinished: world.pick([2, 3600]),
+    }),
+  ],
   CronJob: (world) => [
     manifest(CronJob, 'report', {
       schedule: '* * * * *',

@@ -1,6 +1,8 @@
-import { Lease, Node } from '@kubelab/api';
+import { Lease, Namespace, Node } from '@kubelab/api';
+import { NAMESPACE } from './manifests.ts';
 import { isPeriodic, type State } from './state.ts';
 import type { User } from './user.ts';
+import type { Caller } from './world/api-connection.ts';
 import type { Cluster } from './world/cluster.ts';
 import { type Commit, STORE_WATCH } from './world/etcd.ts';
 import type { Process } from './world/process.ts';
@@ -135,6 +137,38 @@ export function nemesis(world: World, cluster: Cluster, state: State, user: User
         if (isLost) caller.connection.reset();
         await world.sleep(ms);
       }),
+    // The API server reports a timeout after 10 seconds, and etcd commits the write afterwards.
+    async 'write outlives its timeout'(tell) {
+      let left = world.random.int(10);
+      let held: Promise<boolean> | undefined;
+      const isActive = () => state.named(Namespace, NAMESPACE)?.status?.phase === 'Active';
+      const delay = (write: Pick<Commit, 'ops' | 'caller'>) => {
+        const { controller, request } = write.caller ?? {};
+        if (controller === undefined || isPeriodic(write) || left-- !== 0) return undefined;
+        const ms = world.between(10_000, 14_000);
+        tell(`${controller}: ${request?.verb} ${request?.path}`, ms);
+        // In Kubernetes too, so late a write could create an object in a namespace that has been emptied.
+        return (held = world.sleep(ms).then(isActive));
+      };
+      etcd.delays.add(delay);
+      await world.sleep(4000);
+      etcd.delays.delete(delay);
+      await held;
+    },
+    async 'pod replaced during a write'(tell) {
+      let replaced: Promise<void> | undefined;
+      const intercept = ({ client, request: { verb, path } }: Caller) => {
+        if (replaced !== undefined || client === 'user' || verb === 'get' || !path.includes('/pods/'))
+          return undefined;
+        if (!world.chance(verb === 'patch' ? 0.1 : 0.5)) return undefined;
+        tell(`${client}: ${verb} ${path}`);
+        return (replaced = user.replacePod(path));
+      };
+      api.interceptors.add(intercept);
+      await world.sleep(4000);
+      api.interceptors.delete(intercept);
+      await replaced;
+    },
     'late watch': delayWatch(false),
     'expired watch': delayWatch(true),
     async 'late etcd watch'(tell) {

@@ -6,9 +6,12 @@ import { must } from '@kubelab/component-base';
 import { require } from '../checks/violation.ts';
 import { guardGlobals } from '../world/guard.ts';
 import { problemsOf } from './checks/convergence.ts';
+import { checkInvariants } from './checks/invariants.ts';
 import { checkSafety } from './checks/safety.ts';
 import { canary } from './manifests.ts';
 import { nemesis } from './nemesis.ts';
+import { RACES } from './races/index.ts';
+import { stageOf } from './races/stage.ts';
 import { State } from './state.ts';
 import { User } from './user.ts';
 import { blockingIo } from './world/blocking-io.ts';
@@ -32,6 +35,8 @@ export interface ClusterResult {
 
 /** Allows for one of Kubernetes' five-minute waits: a back-off, a quota resync or an expired expectation. */
 const CONVERGENCE_MS = 420_000;
+/** A race has no random faults, so nothing excuses such a wait. */
+const RACE_CONVERGENCE_MS = 45_000;
 /** Writes have stopped if there are none for this long. It exceeds the period of node status updates. */
 const QUIET_MS = 12_000;
 const STEPS = 8;
@@ -42,24 +47,29 @@ interface Scene {
   readonly state: State;
 }
 
-/** Runs one seed. Multiples of 20 only kill nodes, and multiples of 7 use the timings of Kubernetes. */
+/** Runs one seed. Multiples of 3 run a race. Of the others, multiples of 20 only kill nodes, and multiples of 7 use the timings of Kubernetes. */
 export async function simulateCluster(seed: number, onLine?: LineListener): Promise<ClusterResult> {
   const world = new World(seed, onLine);
-  const timings = seed % 7 === 0 ? 'kubernetes' : 'lab';
+  const race = seed % 3 === 0 ? RACES.at((seed / 3 - 1) % RACES.length) : undefined;
+  const timings = race === undefined && seed % 7 === 0 ? 'kubernetes' : 'lab';
   using folder = mkdtempDisposableSync(join(tmpdir(), 'kubelab-sim-'));
   using _io = blockingIo(world.fail);
   using _guard = guardGlobals(world.timeline, world.fail);
   using _signals = collectableSignals();
+  // A component throws outside any promise if its shared state is corrupt, so that its process exits.
+  process.on('uncaughtException', world.fail);
+  using _errors = { [Symbol.dispose]: () => void process.off('uncaughtException', world.fail) };
   const cluster = startCluster(world, timings, folder.path);
   const state = new State(world, cluster.etcd);
   const scene = { world, cluster, state };
   checkSafety(world, state, cluster.nodes);
+  checkInvariants(world, state, cluster.api);
 
   const recoveriesMs: number[] = [];
   let convergedMs = 0;
   let isDone = false;
   const run = async () => {
-    const user = new User(world, cluster, state);
+    const user = new User(world, cluster, state, race === undefined);
     await until(
       world,
       'the cluster to start',
@@ -68,9 +78,16 @@ export async function simulateCluster(seed: number, onLine?: LineListener): Prom
         cluster.nodes.every(({ name }) => isReady(state, name)) &&
         state.all(ServiceAccount, 'default').length > 0,
     );
-    if (seed % 20 === 0) await killNodes(scene, timings === 'lab' ? 6 : 1, recoveriesMs);
+    if (race !== undefined) {
+      const [name, play] = race;
+      world.announce('FAULT', 'race', name);
+      await user.apply();
+      // The garbage collector starts a second after the other controllers.
+      await world.sleep(1500);
+      await play(stageOf(world, cluster, state, user));
+    } else if (seed % 20 === 0) await killNodes(scene, timings === 'lab' ? 6 : 1, recoveriesMs);
     else await injectFaults(scene, user);
-    convergedMs = await converge(scene, user);
+    convergedMs = await converge(scene, user, race === undefined ? CONVERGENCE_MS : RACE_CONVERGENCE_MS);
     isDone = true;
   };
   run().catch(world.fail);
@@ -138,7 +155,7 @@ async function killNodes(
 }
 
 /** Waits until the cluster is healthy and idle, and returns how long it kept writing. */
-async function converge({ world, cluster, state }: Scene, user: User): Promise<number> {
+async function converge({ world, cluster, state }: Scene, user: User, limitMs: number): Promise<number> {
   const startMs = world.nowMs;
   world.note('FAULT', 'all faults have ended');
   for (;;) {
@@ -146,7 +163,7 @@ async function converge({ world, cluster, state }: Scene, user: User): Promise<n
     await world.sleep(2000);
     const lastMs = Math.max(startMs, state.lastWrite.atMs);
     const isQuiet = world.nowMs - lastMs >= QUIET_MS;
-    const hasTime = world.nowMs - startMs < CONVERGENCE_MS + QUIET_MS;
+    const hasTime = world.nowMs - startMs < limitMs + QUIET_MS;
     if (!isQuiet && hasTime) continue;
     const problems = await problemsOf(state, cluster.nodes);
     if (isQuiet && problems.length === 0) return Math.round(lastMs - startMs);

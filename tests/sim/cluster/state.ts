@@ -32,8 +32,11 @@ export class State {
   readonly byUid = new Map<string, KubeObject>();
   /** The keys with which the API server reserves Service addresses and node ports. */
   readonly reservations = new Set<string>();
+  /** When each object was created, and when its deletion began, by uid. */
+  readonly createdMs = new Map<string, number>();
+  readonly deletedMs = new Map<string, number>();
   writeCount = 0;
-  /** The last write that was neither a heartbeat nor an Event. */
+  /** The last write that was neither a heartbeat nor an Event. A rejected binding counts too. */
   lastWrite = { atMs: 0, key: '' };
   readonly #byKey = new Map<string, KubeObject>();
   readonly #listeners: ((change: Change) => void)[] = [];
@@ -96,7 +99,13 @@ export class State {
     const isHeartbeat =
       PERIODIC.test(key) || (object.kind === 'Node' && differences(before, after).length === 0);
     if (!isHeartbeat) this.lastWrite = { atMs: world.nowMs, key };
-    const controller = /"by":"([^"]+)"/.exec(caller?.request.trace ?? '')?.[1];
+    const controller = caller?.controller;
+    if (before === undefined) this.createdMs.set(object.metadata.uid, world.nowMs);
+    if (
+      (after === undefined || object.metadata.deletionTimestamp) &&
+      !this.deletedMs.has(object.metadata.uid)
+    )
+      this.deletedMs.set(object.metadata.uid, world.nowMs);
     if (world.onLine !== undefined) {
       const verb = before === undefined ? 'creates' : after === undefined ? 'deletes' : 'updates';
       const what = verb === 'updates' ? `: ${differences(before, after).join(' ')}` : '';

@@ -11,6 +11,7 @@ import {
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
+  PriorityClass,
   ResourceQuota,
   type ResourceType,
   Service,
@@ -19,7 +20,17 @@ import {
 } from '@kubelab/api';
 import { type KubeClient, TransportError } from '@kubelab/client';
 import { must } from '@kubelab/component-base';
-import { HOLLOW, type Manifest, NAMESPACE, quota, service, WORKLOADS } from './manifests.ts';
+import {
+  HOLLOW,
+  type Manifest,
+  NAMESPACE,
+  quota,
+  service,
+  template,
+  URGENT,
+  WHOLE_NODE,
+  WORKLOADS,
+} from './manifests.ts';
 import { nameOf, type State } from './state.ts';
 import type { Cluster } from './world/cluster.ts';
 import type { World } from './world/world.ts';
@@ -27,36 +38,44 @@ import type { World } from './world/world.ts';
 /** Annotations with which a rollout never finishes, until the user removes them. */
 const BROKEN = { [`${HOLLOW}pull-error`]: 'not found', [`${HOLLOW}oom-after-seconds`]: '1' };
 
+/** The annotation of a pod that the user deletes when the faults have ended. */
+export const TEMPORARY = 'example.test/temporary';
+
 /** An administrator who changes workloads through the API. The checks never assume that a request succeeded. */
 export class User {
   readonly #world: World;
   readonly #cluster: Cluster;
   readonly #state: State;
   readonly #manifests: Manifest[];
-  /** Pods that a deposed leader created for a Job that had finished. Kubernetes leaves them running. */
+  /** Temporary pods, and pods that were created too late for their Job. Kubernetes leaves them running. */
   readonly #strays = new Set<string>();
   #version = 1;
 
-  constructor(world: World, cluster: Cluster, state: State) {
+  constructor(world: World, cluster: Cluster, state: State, hasWorkloads: boolean) {
     this.#world = world;
     this.#cluster = cluster;
     this.#state = state;
     state.on(Pod, ({ before, object: { metadata } }) => {
       const owner = state.byUid.get(metadata.ownerReferences?.[0]?.uid ?? '') as Job | undefined;
+      if (metadata.annotations?.[TEMPORARY] !== undefined) this.#strays.add(metadata.uid);
       if (before === undefined && owner?.kind === Job.kind && owner.status?.conditions?.length)
         this.#strays.add(metadata.uid);
     });
     const choices = [...Object.keys(WORKLOADS), 'Deployment', 'StatefulSet', 'Job'];
-    const kinds = new Set([world.pick(choices), world.pick(choices), world.pick(choices)]);
+    const kinds = new Set(
+      hasWorkloads ? [world.pick(choices), world.pick(choices), world.pick(choices)] : [],
+    );
     const late = {
       metadata: { name: 'manual-late' },
       provisioner: 'kubernetes.io/no-provisioner',
       volumeBindingMode: 'WaitForFirstConsumer',
     };
+    const urgent = { metadata: { name: URGENT }, value: 1000 };
     this.#manifests = [
       { type: Namespace, object: { metadata: { name: NAMESPACE } } },
       { type: StorageClass, object: late },
-      ...(world.chance(0.25) ? [quota(world)] : []),
+      { type: PriorityClass, object: urgent },
+      ...(hasWorkloads && world.chance(0.25) ? [quota(world)] : []),
       ...[...kinds].flatMap((kind) => must(WORKLOADS[kind])(world)),
     ];
   }
@@ -65,7 +84,7 @@ export class User {
   async apply(): Promise<void> {
     for (const { type, object } of this.#manifests)
       if (this.#state.named(type, object.metadata.name) === undefined)
-        await this.#send(`create ${type.kind}`, object.metadata.name ?? '', (client) =>
+        await this.send(`create ${type.kind}`, object.metadata.name ?? '', (client) =>
           client.create(type, object),
         );
   }
@@ -112,7 +131,7 @@ export class User {
         { apiVersion: 'v1', kind: 'Pod', name: pod.metadata.name, uid: pod.metadata.uid },
       ];
       const metadata = { generateName: 'note-', namespace: NAMESPACE, ownerReferences };
-      await this.#send('create a dependent', `of ${nameOf(pod)}`, (client) =>
+      await this.send('create a dependent', `of ${nameOf(pod)}`, (client) =>
         client.create(ConfigMap, { metadata }),
       );
     };
@@ -129,6 +148,7 @@ export class User {
       remove,
       rare,
       () => this.#drain(),
+      () => this.createPod(URGENT, { priorityClassName: URGENT }, WHOLE_NODE),
       () => this.#changeServices(),
     ])();
   }
@@ -147,7 +167,7 @@ export class User {
         pod.metadata.finalizers?.includes('foregroundDeletion') &&
         state.ownedBy(pod, PersistentVolumeClaim).length > 0
       )
-        await this.#send('remove a finalizer', nameOf(pod), (client) =>
+        await this.send('remove a finalizer', nameOf(pod), (client) =>
           client.patch(Pod, pod.metadata, { metadata: { finalizers: null } }, { type: 'merge' }),
         );
     for (const job of state.all(CronJob))
@@ -163,7 +183,7 @@ export class User {
           { op: 'remove', path: '/spec/claimRef' },
         ];
         if (volume.spec.claimRef !== undefined)
-          await this.#send('reuse a volume', nameOf(volume), (client) =>
+          await this.send('reuse a volume', nameOf(volume), (client) =>
             client.patch(PersistentVolume, volume.metadata, patch, { type: 'json' }),
           );
       }
@@ -177,6 +197,21 @@ export class User {
     // A broken pod may have been orphaned. Recreating its workload lets that adopt and replace it.
     if (state.all(Pod).some(({ metadata, spec }) => spec.restartPolicy === 'Always' && isBroken(metadata)))
       await this.apply();
+  }
+
+  /** Creates a temporary pod that no workload selects. */
+  createPod(name: string, spec = {}, container = {}): Promise<boolean> {
+    const metadata = { name, namespace: NAMESPACE, annotations: { [TEMPORARY]: '' } };
+    const pod = { metadata, spec: { ...template(name, {}, container).spec, ...spec } };
+    return this.send('create a pod', name, (client) => client.create(Pod, pod));
+  }
+
+  /** Like `kubectl replace --force`: another pod gets the name of the pod to which a request refers. */
+  async replacePod(path: string): Promise<void> {
+    const pod = this.#state.named(Pod, /pods\/([^/]+)/.exec(path)?.[1], NAMESPACE);
+    if (pod === undefined) return;
+    await this.#delete('force-delete a pod', Pod, pod, { gracePeriodSeconds: 0 });
+    await this.createPod(pod.metadata.name);
   }
 
   deleteNode(node: Node): Promise<boolean> {
@@ -203,7 +238,7 @@ export class User {
       const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } };
       for (let tries = 0; tries < 2 && this.#state.byUid.has(pod.metadata.uid); tries++) {
         if (
-          await this.#send('evict', nameOf(pod), (client) =>
+          await this.send('evict', nameOf(pod), (client) =>
             client.createSubresource(Pod, pod.metadata, 'eviction', eviction),
           )
         )
@@ -224,25 +259,25 @@ export class User {
           type: existing.spec.type === 'NodePort' ? 'ClusterIP' : 'NodePort',
         });
       const { type, object } = service(world, name, world.pick(['db', 'agent', 'task', 'nothing']));
-      return this.#send('create Service', name, (client) => client.create(type, object));
+      return this.send('create Service', name, (client) => client.create(type, object));
     };
     await Promise.all(['one', 'two', 'three'].map(change));
   }
 
   #patch(action: string, type: ResourceType, object: KubeObject, spec: object): Promise<boolean> {
-    return this.#send(action, `${nameOf(object)} ${JSON.stringify(spec)}`, (client) =>
+    return this.send(action, `${nameOf(object)} ${JSON.stringify(spec)}`, (client) =>
       client.patch(type, object.metadata, { spec }, { type: 'merge' }),
     );
   }
 
   #delete(action: string, type: ResourceType, object: KubeObject, options = {}): Promise<boolean> {
-    return this.#send(action, `${nameOf(object)} ${JSON.stringify(options)}`, (client) =>
+    return this.send(action, `${nameOf(object)} ${JSON.stringify(options)}`, (client) =>
       client.delete(type, object.metadata, options),
     );
   }
 
   /** Returns whether the request succeeded. An invalid manifest is a bug in the simulation, and fails the run. */
-  async #send(
+  async send(
     action: string,
     detail: string,
     request: (client: KubeClient) => Promise<unknown>,

@@ -1,5 +1,6 @@
 /** What Kubernetes promises once the faults have ended. Each function yields what is not yet as it should be. */
 import {
+  ControllerRevision,
   CronJob,
   DaemonSet,
   Deployment,
@@ -143,6 +144,11 @@ function* workloads(state: State, nodes: readonly SimNode[]): Problems {
         state.named(PersistentVolumeClaim, `data-${pod.metadata.name}`)?.status?.phase,
         'Bound',
       );
+  }
+  for (const set of [...state.all(StatefulSet), ...state.all(DaemonSet)]) {
+    const [newest, next] = state.ownedBy(set, ControllerRevision).toSorted((a, b) => b.revision - a.revision);
+    if (next !== undefined && newest?.revision === next.revision)
+      yield `${nameOf(set)} has two newest revisions`;
   }
   for (const set of state.all(DaemonSet)) {
     const pods = state.ownedBy(set, Pod);

@@ -25,7 +25,7 @@ export function checkSafety(world: World, state: State, nodes: readonly SimNode[
   checkLeaders(world, state);
 }
 
-function beginsDeletion({ before, after }: Change): boolean {
+export function beginsDeletion({ before, after }: Change): boolean {
   if (before === undefined || before.metadata.deletionTimestamp !== undefined) return false;
   return after === undefined || after.metadata.deletionTimestamp !== undefined;
 }

@@ -11,8 +11,13 @@ import type { Run } from './world.ts';
 /** The request that an API server is handling. It tells the checks and the faults who caused a write. */
 export interface Caller {
   readonly client: string;
+  /** The controller that sent the request, if any. */
+  readonly controller: string | undefined;
   readonly request: CallRequest;
   readonly connection: Connection;
+  readonly sentMs: number;
+  /** The status code, once the client has it. It is 504 if the client has given up. */
+  code?: number;
   /** If set, the client gets no response, and times out. */
   losesResponse?: boolean;
 }
@@ -35,6 +40,8 @@ export class ApiNetwork {
   /** The API servers by URL. */
   readonly listeners = new Map<string, Listener>();
   readonly connections = new Set<Connection>();
+  /** These see each request before the API server does. The request waits if one returns a promise. */
+  readonly interceptors = new Set<(caller: Caller) => Promise<unknown> | undefined>();
   readonly network: Network;
 
   constructor(network: Network) {
@@ -114,7 +121,13 @@ export class Connection {
     const timeOut = () => reject(new RpcError(StatusCode.DEADLINE_EXCEEDED, 'deadline exceeded'));
     const timer = this.client.clock.setTimer(timeoutMs, timeOut);
     this.#onClose.add(reject);
-    const caller: Caller = { client: this.client.node, request, connection: this };
+    const controller = /"by":"([^"]+)"/.exec(request.trace ?? '')?.[1];
+    const sentMs = this.client.clock.monotonic();
+    const caller: Caller = { client: this.client.node, controller, request, connection: this, sentMs };
+    promise.then(
+      ({ code }) => (caller.code = code),
+      () => (caller.code = 504),
+    );
     const serve = async () => {
       const response = await this.#server.service.call(request, this.#info);
       if (caller.losesResponse === true) return void this.client.clock.setTimer(LOSS_NOTICED_MS, timeOut);
@@ -124,7 +137,12 @@ export class Connection {
         resolve(response);
       });
     };
-    this.#up.send(() => void callers.run(caller, serve));
+    const arrive = () => void callers.run(caller, serve);
+    this.#up.send(() => {
+      const waits = [...this.#api.interceptors].flatMap((intercept) => intercept(caller) ?? []);
+      if (waits.length === 0) arrive();
+      else void Promise.all(waits).then(() => this.#server.run.clock.setTimer(0, arrive));
+    });
     return promise;
   }
 

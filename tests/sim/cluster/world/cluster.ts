@@ -30,6 +30,7 @@ import type { World } from './world.ts';
 await import('../../../../packages/client/src/transport/grpc.ts');
 await import('../../../../packages/apiserver/src/optional/bootstrap-token/bootstrap-token.ts');
 
+export const NODE_CPUS = 2;
 export type Timings = 'lab' | 'kubernetes';
 export type Cluster = ReturnType<typeof startCluster>;
 
@@ -84,20 +85,25 @@ export function startCluster(world: World, timings: Timings, folder: string) {
       await server.bootstrap();
     });
   });
-  const replicas = <S extends FlagSpecs>(kind: MemberPlan['kind'], component: ComponentOptions<S>) =>
+  const replicas = <S extends FlagSpecs>(
+    kind: MemberPlan['kind'],
+    component: ComponentOptions<S>,
+    own = {},
+  ) =>
     membersOf(plan, kind).map((member) =>
-      supervise(world, command(member, { kubeconfig, 'secure-port': 0 }), component, (context, run) =>
+      supervise(world, command(member, { kubeconfig, 'secure-port': 0, ...own }), component, (context, run) =>
         component.start(Object.assign(context, { dial: (url: string) => api.dial(run, url) })),
       ),
     );
   const schedulers = replicas('scheduler', scheduler);
-  const managers = replicas('controller-manager', controllerManager);
+  const managers = replicas('controller-manager', controllerManager, { 'orphaned-pod-quarantine': '5s' });
   const nodes = membersOf(plan, 'node').map((member) => {
     const flags = {
       kubeconfig,
       'client-ca-file': ca,
       'root-dir': join(folder, member.name),
       'shared-volumes-dir': join(folder, 'shared'),
+      'node-capacity': `cpu=${NODE_CPUS},memory=4Gi,pods=110`,
       'manage-network': false,
       'hollow-pod-files': false,
       'hollow-progress': world.chance(0.4),

@@ -25,6 +25,8 @@ export class Etcd {
   readonly listeners = new Set<(commit: Commit) => void>();
   /** A transaction fails without any effect if one of these functions returns true for its keys. */
   readonly vetoes = new Set<(write: Pick<Commit, 'ops' | 'caller'>) => boolean>();
+  /** A transaction waits for the promise that one of these functions returns, and is dropped if that gives false. */
+  readonly delays = new Set<(write: Pick<Commit, 'ops' | 'caller'>) => Promise<boolean> | undefined>();
   readonly #run: Run;
   readonly #network: Network;
   readonly #leaseEnds = new Map<string, number>();
@@ -88,6 +90,8 @@ export class Etcd {
   }
 
   async #txn(request: TxnRequest, server: string, caller?: Caller) {
+    for (const wait of [...this.delays].flatMap((delay) => delay({ ops: request.success, caller }) ?? []))
+      if (!(await wait)) throw new StoreError('unknown', 'etcdserver: request timed out');
     for (const veto of this.vetoes)
       if (veto({ ops: request.success, caller }))
         throw new StoreError('unknown', 'etcdserver: leader changed');
