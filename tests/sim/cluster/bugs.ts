@@ -3,13 +3,7 @@ import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { UsageError } from '@kubelab/component-base';
 import type { PlantedBug } from '../testing/planted.ts';
-import { CONTROLLER_GUARDS, SCHEDULER_GUARDS } from './guards.ts';
-
-/**
- * Replacements by file and by name. In `to`, `$&` stands for `from`, and the code must behave as before while `BUG`
- * is false. `seed` is a seed that finds the bug, and is tried first.
- */
-export type Edits = Record<string, Record<string, readonly [from: string, to: string, seed?: number]>>;
+import { CONTROLLER_GUARDS, type Edits, SCHEDULER_GUARDS } from './guards.ts';
 
 const bugsIn = (folder: string, edits: Edits): PlantedBug[] =>
   Object.entries(edits).flatMap(([file, bugs]) =>

@@ -50,7 +50,7 @@ export function stageOf(world: World, cluster: Cluster, state: State, user: User
     const isMet = await promise;
     waiting.delete(check);
     timer.cancel();
-    if (!isMet) world.note('RACE', `did not see ${isTrue}`, true);
+    if (!isMet) world.note('RACE', `did not see ${String(isTrue)}`, true);
     return isMet;
   }
 
@@ -111,7 +111,7 @@ export function stageOf(world: World, cluster: Cluster, state: State, user: User
     get: <T extends KubeObject>(type: ResourceType<T>, name: string) =>
       state.named(type, name, refOf(type, name).namespace),
     startJob: (seconds: number, spec = {}) => create(Job, 'task', { spec: jobSpec(seconds, spec) }),
-    async startDatabase(storageClass: string, spec = {}) {
+    startDatabase: async (storageClass: string, spec = {}) => {
       const { volumes, claim } = storage(storageClass);
       for (const { type, object } of volumes) await create(type, must(object.metadata.name), { ...object });
       await world.sleep(100);
@@ -132,13 +132,13 @@ export function stageOf(world: World, cluster: Cluster, state: State, user: User
         client.delete(type, refOf(type, name), options),
       ),
     /** Delays the watches of some resources in a process. Resolves when they have caught up. */
-    lag(resources: string, ms: number, { name } = leader()) {
+    lag: (resources: string, ms: number, { name } = leader()) => {
       world.note('FAULT', `late watch: ${resources} in ${name} for ${ms} ms`);
       for (const resource of resources.split(' ')) cluster.network.block(resource, name, ms);
       return world.sleep(ms + 100);
     },
     /** Makes etcd's next commit for the request look like a failure to its client. */
-    loseResult(caller: Caller, where: 'etcd' | 'connection') {
+    loseResult: (caller: Caller, where: 'etcd' | 'connection') => {
       const listener = (commit: { caller: Caller | undefined; losesResponse?: boolean }) => {
         if (commit.caller !== caller) return;
         world.note('FAULT', `the ${where} loses the result`);
