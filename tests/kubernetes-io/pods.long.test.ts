@@ -140,15 +140,15 @@ suite('tasks on pods and workloads', { skip: unavailable(), timeout: 1_500_000 }
   });
 
   test('a pod’s user and groups apply to its process and to the files that it creates in a volume', async () => {
-    const volumeMounts = [{ name: 'work', mountPath: '/work' }];
+    const volumeMounts = [{ name: 'data', mountPath: '/data' }];
     await create(
       pod('owned', {
         restartPolicy: 'Never',
         securityContext: { runAsUser: 4101, runAsGroup: 4102, fsGroup: 4103, supplementalGroups: [4104] },
         containers: [
-          container('id -G; touch /work/new; stat -c %u:%g /work/new; stat -c %A /work', { volumeMounts }),
+          container('id -G; touch /data/new; stat -c %u:%g /data/new; stat -c %A /data', { volumeMounts }),
         ],
-        volumes: [{ name: 'work', emptyDir: {} }],
+        volumes: [{ name: 'data', emptyDir: {} }],
       }),
     );
     await waitFor('pod/owned', 'jsonpath={.status.phase}=Succeeded');
