@@ -4,7 +4,8 @@
 root=${0%/images/member.sh}
 # The V8 flags are the same as in packages/lab/src/self.ts.
 case $1 in
-  apiserver | shared-process) heap=--max-semi-space-size=4 ;;
+  apiserver) heap='--max-semi-space-size=4 --initial-old-space-size=28' ;;
+  shared-process) heap=--max-semi-space-size=4 ;;
   etcd-lite) heap='--max-semi-space-size=2 --single-threaded-gc --no-concurrent-recompilation' ;;
   *) heap=--max-semi-space-size=1 ;;
 esac

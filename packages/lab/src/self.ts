@@ -51,8 +51,9 @@ const ETCD_OPTIONS = ['--max-semi-space-size=2', '--single-threaded-gc', '--no-c
 
 const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   // An API server creates many short-lived objects for each request. With a larger young generation, V8's garbage collector has to copy
-  // fewer of them.
-  apiserver: ['--max-semi-space-size=4'],
+  // fewer of them. The initial size of the old generation postpones the first full collection until the server has started. During
+  // startup, V8 would see a high allocation rate, and let 30 MB of garbage accumulate before the next collection.
+  apiserver: ['--max-semi-space-size=4', '--initial-old-space-size=28'],
   'etcd-lite': ETCD_OPTIONS,
   // Stored values count towards V8's memory limit. By default, V8 would run a full collection after every few megabytes of new values.
   'large-etcd': [...ETCD_OPTIONS, '--heap-growing-percent=100'],
