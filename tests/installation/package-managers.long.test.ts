@@ -8,11 +8,14 @@ import { reserveEngine, startEngine } from '../support/engine.ts';
 import { ownName } from '../support/lab.ts';
 import { pack, runIn } from '../support/package.ts';
 
-/** The npm package of each package manager, and the arguments that it needs to install into `node_modules`. */
+/** The npm package of each package manager, and the arguments that docs/library.md says it needs. */
 const MANAGERS = {
   pnpm: { source: 'pnpm', flags: [] },
-  yarn: { source: 'yarn@1', flags: ['--non-interactive'] },
+  yarn: { source: 'yarn@1', flags: ['--non-interactive', '--ignore-engines'] },
 };
+
+/** What `pnpm approve-builds` writes if the user denies all build scripts. Without it, `pnpm add` fails. */
+const DENIED_BUILDS = 'allowBuilds: {cpu-features: false, protobufjs: false, ssh2: false}\n';
 
 suite('projects that do not use npm', { skip: await reserveEngine() }, () => {
   let [top, archive] = ['', ''];
@@ -34,6 +37,7 @@ suite('projects that do not use npm', { skip: await reserveEngine() }, () => {
       const folder = join(top, manager);
       await mkdir(folder);
       await writeFile(join(folder, 'package.json'), '{"private": true}');
+      if (manager === 'pnpm') await writeFile(join(folder, 'pnpm-workspace.yaml'), DENIED_BUILDS);
       const registry = (await runIn(folder, ['npm', 'config', 'get', 'registry'])).trim();
       await runIn(folder, [
         join(top, 'tools/bin', manager),
