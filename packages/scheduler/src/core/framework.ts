@@ -124,6 +124,7 @@ export type ClusterEvent =
   | 'AssignedPodDelete'
   | 'Volume'
   | 'Device'
+  | 'DeviceClass'
   | 'PodGroup'
   | 'Namespace';
 

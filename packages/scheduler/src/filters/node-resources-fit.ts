@@ -18,7 +18,7 @@ export function nodeResourcesFitWith(
     name.includes('/') && (ignored.includes(name) || ignoredGroups.includes(name.split('/')[0] ?? ''));
   return {
     name: 'NodeResourcesFit',
-    wakesOn: ['NodeAdd', 'NodeAllocatable', 'AssignedPodDelete', 'AssignedPodUpdate'],
+    wakesOn: ['NodeAdd', 'NodeAllocatable', 'AssignedPodDelete', 'AssignedPodUpdate', 'DeviceClass'],
     hints: {
       assignedPod: (_, { before, after }) =>
         after === undefined ||

@@ -271,6 +271,17 @@ test('a pod that requests devices as an extended resource gets a generated claim
   );
 });
 
+test('a pod that lacks an extended resource is retried when a DeviceClass provides it', async (t) => {
+  const { client, placed, settle, stop } = await start();
+  t.after(stop);
+  client.seed(Pod, newPod('p', { requests: { 'example.com/gpu': '2' } }));
+  assert.equal(await settle('p'), undefined);
+  client.mutate(DeviceClass, 'gpu', ({ spec }) => {
+    spec.extendedResourceName = 'example.com/gpu';
+  });
+  assert.equal(await placed('p'), 'b');
+});
+
 test("the generated claim of an interrupted attempt is deleted, but not another pod's", async (t) => {
   const { client, placed, stop } = await start();
   t.after(stop);

@@ -3,7 +3,7 @@ import { type FilterPlugin, unresolvable } from '../../core/framework.ts';
 /** Accepts only nodes on which the devices for the pod's resource claims are already allocated or can still be allocated. */
 export const dynamicResources: FilterPlugin = {
   name: 'DynamicResources',
-  wakesOn: ['NodeAdd', 'NodeLabel', 'NodeAllocatable', 'Device'],
+  wakesOn: ['NodeAdd', 'NodeLabel', 'NodeAllocatable', 'Device', 'DeviceClass'],
   isPreparedOnce: true,
   filter({ pod }, { objects: { devices } }) {
     const plan = devices?.planFor(pod);

@@ -23,7 +23,7 @@ export const devices: OptionalPart = {
     );
     deps.informers.of(ResourceClaim).addHandler(anyChange(changed));
     deps.informers.of(ResourceSlice).addHandler(anyChange(changed));
-    deps.informers.of(DeviceClass).addHandler(anyChange(changed));
+    deps.informers.of(DeviceClass).addHandler(anyChange(() => happened('DeviceClass')));
     return { objects: { devices: ledger }, preBind: ledger };
   },
 };
