@@ -253,6 +253,23 @@ test('a pod is not bound to a node that cannot access the provisioned volume', a
   assert.match(scheduled('db')?.message ?? '', /pv "disk" node affinity doesn't match node "node-1"/);
 });
 
+test("an assigned pod's anti-affinity repels a pod that has no affinity, until it finishes", async () => {
+  const { clock, client, stop, run, bindings, rest } = await setUp();
+  const node = newNode('node-1');
+  client.seed(Node, { ...node, metadata: { ...node.metadata, labels: { zone: 'a' } } });
+  const terms = [{ labelSelector: {}, topologyKey: 'zone' }];
+  const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } };
+  client.seed(Pod, newPod('alone', { spec: { nodeName: 'node-1', affinity } }));
+  run();
+  client.seed(Pod, newPod('plain'));
+  await rest();
+  assert.deepEqual(bindings(), []);
+  client.mutate(Pod, 'default/alone', (pod) => void (pod.status = { phase: 'Succeeded' }));
+  await clock.advance(2000);
+  stop.abort();
+  assert.deepEqual(bindings(), ['plain>node-1']);
+});
+
 test('SCHQ-2 a terminated pod makes room for a waiting pod', async () => {
   const { clock, client, stop, run, bindings } = await setUp();
   client.seed(Node, newNode('node-1', { cpu: '1' }));

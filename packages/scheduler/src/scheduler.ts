@@ -214,7 +214,8 @@ export class Scheduler {
   }
 
   #cluster(): ClusterView {
-    return { nodes: this.#cache.nodes(), objects: this.#objects };
+    const hasPodsWithAffinity = () => this.#cache.hasPodsWithAffinity();
+    return { nodes: this.#cache.nodes(), objects: this.#objects, hasPodsWithAffinity };
   }
 
   /** Schedules until `signal` is aborted. The caches must be synced. */

@@ -8,7 +8,7 @@
  */
 import { assertShared } from '@kubelab/component-base';
 import { type AnyNode, NodeInfo } from './node-info.ts';
-import { type AnyPod, type PodInfo, podInfoOf } from './pod-info.ts';
+import { type AnyPod, hasPodAffinity, type PodInfo, podInfoOf } from './pod-info.ts';
 
 export interface Placed {
   readonly info: PodInfo;
@@ -19,6 +19,7 @@ export interface Placed {
 export class SchedulerCache {
   readonly #nodes = new Map<string, NodeInfo>();
   readonly #placed = new Map<string, Placed>();
+  readonly #withAffinity = new Set<string>();
   #known: readonly NodeInfo[] | undefined;
 
   /** Returns the nodes whose Node object is in the cache. */
@@ -45,6 +46,9 @@ export class SchedulerCache {
   get podCount(): number {
     return this.#placed.size;
   }
+  hasPodsWithAffinity(): boolean {
+    return this.#withAffinity.size > 0;
+  }
 
   setNode(node: AnyNode): void {
     const info = this.#nodeInfo(node.metadata.name);
@@ -67,6 +71,7 @@ export class SchedulerCache {
     const placed = this.#placed.get(key);
     if (placed === undefined) return;
     this.#placed.delete(key);
+    this.#withAffinity.delete(key);
     this.#nodes.get(placed.nodeName)?.removePod(key);
     this.#dropIfEmpty(placed.nodeName);
   }
@@ -86,6 +91,7 @@ export class SchedulerCache {
   #place(info: PodInfo, nodeName: string, isAssumed: boolean): void {
     this.removePod(info.key);
     this.#placed.set(info.key, { info, nodeName, isAssumed });
+    if (hasPodAffinity(info)) this.#withAffinity.add(info.key);
     this.#nodeInfo(nodeName).addPod(info);
   }
 

@@ -132,6 +132,8 @@ export type ClusterEvent =
 export interface ClusterView {
   readonly nodes: readonly NodeInfo[];
   readonly objects: ClusterObjects;
+  /** If this returns false, no assigned pod has pod affinity, and plugins need not search the nodes for one. */
+  readonly hasPodsWithAffinity?: () => boolean;
 }
 
 /** Objects other than nodes and pods, from the informer caches. */

@@ -13,6 +13,7 @@ const remember = createMemory<boolean>();
  */
 export function relatedNodes(pod: PodInfo, cluster: ClusterView): readonly NodeInfo[] {
   const hasTerms = hasPodAffinity(pod);
+  if (!hasTerms && cluster.hasPodsWithAffinity?.() === false) return [];
   const nodes = hasTerms ? cluster.nodes : cluster.nodes.filter((node) => node.podsWithAffinity.length > 0);
   if (nodes.length === 0) return nodes;
   const isRelated = (node: NodeInfo) =>
