@@ -4,7 +4,7 @@ import { type Cluster, isTrue, soon } from './cluster.ts';
 import type { Guest, Login } from './guest.ts';
 import { ARCHIVES } from './home-disk.ts';
 import { step } from './steps.ts';
-import { DISK_IMAGE, DISK_USER, GREEDY, KEEPER, LATE, WEB, WEB_HOST } from './workloads.ts';
+import { DISK_IMAGE, DISK_USER, greedyPod, KEEPER, LATE, WEB, WEB_HOST } from './workloads.ts';
 
 /** The settings and commands that differ between the ways of running a lab. The commands run in the guest's shell. */
 export interface GuestLab {
@@ -66,10 +66,12 @@ export function checkOomKill({ cluster }: GuestLab): void {
   step(
     'a process that exceeds the memory limit kills its whole container, although the machine has swap',
     async () => {
-      await cluster.create(GREEDY);
+      await cluster.create(greedyPod('greedy-at-once', 0), greedyPod('greedy-later', 10));
       const path = "{.status.containerStatuses[0].state.terminated['reason','exitCode']}";
-      const end = await soon('it exits', () => cluster.kubectl(['get', 'pod/greedy', `-o=jsonpath=${path}`]));
-      assert.equal(end, 'OOMKilled 137');
+      for (const pod of ['pod/greedy-at-once', 'pod/greedy-later']) {
+        const end = await soon(`${pod} exits`, () => cluster.kubectl(['get', pod, `-o=jsonpath=${path}`]));
+        assert.equal(`${pod}: ${end}`, `${pod}: OOMKilled 137`);
+      }
     },
   );
 }

@@ -84,13 +84,19 @@ export const KEEPER = [
 ];
 
 /**
- * A pod in which a child process allocates three times the memory limit. The allocation would fit into the
- * guest's swap space if the pod were allowed to swap. If only the child is killed, the shell exits with code 0.
+ * Returns a pod in which a child process allocates three times the memory limit after a delay. That would fit
+ * into the guest's swap space if the pod could swap. If only the child is killed, the shell exits with code 0.
  */
-export const GREEDY = runOnce('greedy', {
-  command: ['sh', '-c', 'sleep 20; dd if=/dev/zero of=/dev/null bs=96M count=1; sleep 5; exit 0'],
-  resources: { limits: { memory: '32Mi' } },
-});
+export function greedyPod(name: string, delaySeconds: number): object {
+  return runOnce(name, {
+    command: [
+      'sh',
+      '-c',
+      `sleep ${delaySeconds}; dd if=/dev/zero of=/dev/null bs=96M count=1; sleep 20; exit 0`,
+    ],
+    resources: { limits: { memory: '32Mi' } },
+  });
+}
 
 export const DISK_IMAGE = '/var/disk.img';
 const DISK = { accessModes: ['ReadWriteOnce'], storageClassName: 'local' };

@@ -229,6 +229,8 @@ export interface ContainerResources extends CpusetResources {
   readonly cpuQuotaUs?: number;
   readonly memoryBytes?: number;
   readonly oomScoreAdj: number;
+  /** Whether an OOM kill applies to all processes of the container. Only cgroup v2 supports this. */
+  readonly isOomGroup?: boolean;
 }
 
 /** The resources of a container that can be changed while it runs; 0 for no limit. */

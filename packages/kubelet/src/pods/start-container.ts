@@ -43,7 +43,7 @@ import { unmappedIdProblem } from '../machine/user-namespace.ts';
 import type { Grant } from '../optional/part.ts';
 import { readInVolume } from '../volumes/read-in-volume.ts';
 import type { VolumePaths } from '../volumes/volume-manager.ts';
-import { killAsGroup } from '../runtime/oom-group.ts';
+import { hasOomGroups, killAsGroup } from '../runtime/oom-group.ts';
 import { type PodDeps, podText, runtimeFeatures } from './deps.ts';
 import { runHook } from './handlers.ts';
 import { podNamespaces } from './run-sandbox.ts';
@@ -112,7 +112,7 @@ export async function startContainer(deps: PodDeps, input: StartInput): Promise<
   } catch (error) {
     throw failed(deps, input, 'RunContainerError', await withIdProblem(pod, error));
   }
-  if (!deps.flags['single-process-oom-kill'] && !deps.runtime.isHollow)
+  if (config.resources.isOomGroup === true)
     await killAsGroup(deps.runtime, id).catch((err: unknown) =>
       deps.log.warn('an OOM kill may end only one process of the container', { container: spec.name, err }),
     );
@@ -187,6 +187,7 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
       resources: {
         ...containerResources(pod, spec, facts.size),
         ...granted.cpuset,
+        ...(!flags['single-process-oom-kill'] && !deps.runtime.isHollow && { isOomGroup: hasOomGroups() }),
       },
       isTask: isTask(pod, action.container),
       podAnnotations: pod.metadata.annotations,

@@ -20,13 +20,20 @@ test("on cgroup v2, an OOM kill is set to end the container's whole cgroup, and 
     await killAsGroup({ containerPid: async () => pid }, id, root.path);
     return readFileSync(at(file), 'utf8');
   };
-  assert.equal(await after('c0ffee', 7), '0', 'cgroup v1');
-  write('sys/fs/cgroup/cgroup.controllers', 'memory');
   assert.deepEqual(
     [await after('c0ffee', 0), await after('c0ffee', 8), await after('other', 7)],
     ['0', '0', '0'],
   );
   assert.equal(await after('c0ffee', 7), '1');
+
+  const kill = join(dirname(file), 'cgroup.kill');
+  write(kill, '');
+  for (const count of [0, 1]) {
+    write(join(dirname(file), 'memory.events'), `oom 1\noom_kill ${count}\noom_group_kill 0\n`);
+    await after('c0ffee', 7);
+    assert.equal(readFileSync(at(kill), 'utf8'), count === 0 ? '' : '1', `after ${count} earlier OOM kills`);
+  }
+
   rmSync(at(file));
   await assert.rejects(after('c0ffee', 7), /ENOENT.*memory\.oom\.group/, 'the file is not created');
 });

@@ -83,3 +83,12 @@ test("a sandbox has both the pod’s labels and the kubelet's", () => {
   assert.equal(containerMessage(config, 'node-1').annotations['io.kubernetes.container.restartCount'], '2');
   assert.equal(message.linux.securityContext.privileged, false);
 });
+
+test('a container with a memory limit is an OOM group from its start', () => {
+  const unified = (resources: object) =>
+    containerMessage({ ...config, resources: { oomScoreAdj: 0, ...resources } }, 'node-1').linux.resources
+      .unified;
+  assert.deepEqual(unified({ isOomGroup: true, memoryBytes: 2 ** 25 }), { 'memory.oom.group': '1' });
+  assert.equal(unified({ isOomGroup: false, memoryBytes: 2 ** 25 }), undefined);
+  assert.equal(unified({ isOomGroup: true }), undefined);
+});

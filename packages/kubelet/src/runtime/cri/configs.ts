@@ -68,6 +68,7 @@ function imageSpec(name: string) {
 
 export function containerMessage(config: ContainerConfig, nodeName: string) {
   const { pod, name, attempt, security } = config;
+  const { isOomGroup, memoryBytes = 0 } = config.resources;
   const ids = idMappings(config.namespaces.userIds);
   return {
     metadata: { name, attempt },
@@ -111,6 +112,8 @@ export function containerMessage(config: ContainerConfig, nodeName: string) {
         oomScoreAdj: config.resources.oomScoreAdj,
         cpusetCpus: config.resources.cpusetCpus ?? '',
         cpusetMems: config.resources.cpusetMems ?? '',
+        // The container would not start without the memory controller. A limit shows that the node has it.
+        ...(isOomGroup === true && memoryBytes > 0 && { unified: { 'memory.oom.group': '1' } }),
       },
       securityContext: {
         capabilities: {
