@@ -10,7 +10,7 @@ export interface KindCommand {
 
 export const GLOBAL_FLAGS = {
   help: { type: 'boolean', short: 'h', description: 'show this help' },
-  quiet: { type: 'boolean', short: 'q', description: 'write nothing to stderr' },
+  quiet: { type: 'boolean', short: 'q', description: 'write only warnings to stderr' },
   verbosity: { type: 'number', short: 'v', description: 'print a stack trace with errors if 1 or more' },
 } as const;
 
