@@ -162,3 +162,12 @@ test('a repeated component flag reaches the component once for each value', asyn
     flags,
   );
 });
+
+test('a lab in containers that was created without the component flags of a k3d file keeps its flags', async () => {
+  const file = '{kind: Simple, options: {k3s: {extraArgs: [{arg: --kube-apiserver-arg=event-ttl=10m}]}}}';
+  const current = await up([], { driver: 'docker' });
+  assert.equal((await up([], { driver: 'docker', current, file })).extraArgs, undefined);
+  assert.deepEqual((await up([], { driver: 'docker', file })).extraArgs, {
+    apiserver: { 'event-ttl': '10m' },
+  });
+});

@@ -72,11 +72,11 @@ export async function chooseParts(
   for (const part of parts) upstream[part] = await programFor(part, folder, current?.upstream?.[part]);
   const isFixed = current !== undefined && (wanted.driver === 'docker' || wanted.controlPlanePods === true);
   const differs = (args: PartArgs) => JSON.stringify(args) !== JSON.stringify(current?.extraArgs ?? {});
-  // For an existing lab, ignore the patches in the kind configuration if they would change the component flags. Earlier kubelab versions
-  // ignored such patches, and a lab created by one of those versions must still start with the same command.
+  // For an existing lab, ignore component flags that a kind or k3d file would change. Earlier kubelab
+  // versions ignored those flags, and their labs must still start with the same command.
   const keepsArgs =
     isFixed &&
-    config.pathsFrom !== undefined &&
+    config.writtenFor !== undefined &&
     config.extraArgs !== undefined &&
     differs(argsOf(flags, config, current.extraArgs));
   if (keepsArgs)

@@ -73,7 +73,7 @@ test('"kubelab up" rejects --proxy-mode ipvs before it creates anything if the k
 
 test('the proxy mode in a kind file is not applied to an existing lab that was created without a proxy mode', () => {
   const notices: string[] = [];
-  const config = { notices: [], pathsFrom: '.', proxyMode: 'ipvs' };
+  const config = { notices: [], writtenFor: 'kind', proxyMode: 'ipvs' } as const;
   const modes = [undefined, {}].map(
     (lab) => proxyOfFile(config, lab, (notice) => notices.push(notice)).proxyMode,
   );

@@ -28,14 +28,14 @@ export function proxyChoice(flags: UpFlags, current: PassedSettings | undefined)
 
 /**
  * Returns the kube-proxy options from a configuration file. For an existing lab that has no proxy mode set, the options in a config file
- * for the `kind` tool are ignored, because earlier versions of kubelab ignored them too.
+ * for kind or k3d are ignored, because earlier versions of kubelab ignored them too.
  */
 export function proxyOfFile(
   config: LabConfig,
   current: PassedSettings | undefined,
   tell: (notice: string) => void,
 ): PassedSettings {
-  const isKept = config.pathsFrom !== undefined && current !== undefined && current.proxyMode === undefined;
+  const isKept = config.writtenFor !== undefined && current !== undefined && current.proxyMode === undefined;
   if (!isKept || config.proxyMode === undefined) return kubeProxyOptionsOf(config);
   tell(`the file's mode of kube-proxy is ignored for an existing lab: use "--proxy-mode" to change it`);
   return {};

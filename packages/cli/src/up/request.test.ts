@@ -8,7 +8,7 @@ import { testAllocator } from '@kubelab/lab/testing';
 import { requireCniSupport } from './cni.ts';
 import type { UpFlags } from './flags.ts';
 import { readConfigFile } from './config-file.ts';
-import { requestOf } from './request.ts';
+import { ignoredSettings, requestOf } from './request.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
 after(() => rm(folder, { recursive: true }));
@@ -76,4 +76,16 @@ test('a lab with `cni: none` needs real nodes and containerd, and keeps its CNI 
     /was created with "--cni kubelab"/,
   );
   assert.throws(() => requestOf('lab', { cni: 'calico' }, none, undefined), /invalid argument "calico"/);
+});
+
+test('--flannel-backend=none in a k3d file applies only to a new lab', async () => {
+  const config = await read('{kind: Simple, options: {k3s: {extraArgs: [{arg: --flannel-backend=none}]}}}');
+  const create = (from: typeof config) =>
+    planLab({ ...requestOf('lab', {}, from, undefined), driver: 'netns' }, testAllocator());
+  const [older, newer] = [create(await read('kind: Simple')), create(config)];
+  assert.equal(requestOf('lab', {}, config, older).cni, 'kubelab');
+  assert.match(ignoredSettings({}, config, older).join(), /^--flannel-backend "none" is ignored/);
+  assert.equal(requestOf('lab', {}, config, newer).cni, 'none');
+  assert.deepEqual(ignoredSettings({}, config, newer), []);
+  assert.throws(() => requestOf('lab', { cni: 'none' }, config, older), /was created with "--cni kubelab"/);
 });

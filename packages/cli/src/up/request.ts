@@ -41,7 +41,7 @@ export function requestOf(
   config: LabConfig,
   current: LabPlan | undefined,
 ): Omit<LabRequest, 'driver'> & { readonly driver: DriverName | undefined } {
-  const given = givenSettings(flags, config);
+  const given = givenSettings(flags, keepsNetwork(config, current) ? { ...config, cni: undefined } : config);
   const existing = current && existingSettings(current);
   const { light, cni, init } = { ...existing, ...given };
   const settings = {
@@ -101,6 +101,7 @@ export function ignoredSettings(flags: UpFlags, config: LabConfig, plan: LabPlan
       const field = name as keyof SettingValues;
       return [key ?? `--${flag}`, given[field], existing[field]];
     }),
+    ...(keepsNetwork(config, plan) ? [['--flannel-backend', config.cni, plan.cni ?? 'kubelab']] : []),
     ['podSubnet', config.network?.podSubnet, plan.clusterCidr],
     ['serviceSubnet', config.network?.serviceSubnet, plan.serviceCidr],
     ['dnsDomain', config.network?.dnsDomain, plan.clusterDomain],
@@ -110,6 +111,11 @@ export function ignoredSettings(flags: UpFlags, config: LabConfig, plan: LabPlan
       ([name, wanted, kept]) =>
         `${name} "${wanted}" is ignored, because it applies only to new labs; lab "${plan.name}" keeps "${kept}"`,
     );
+}
+
+/** Versions up to 0.4 ignored k3s's `--flannel-backend`, and their labs must still start with the same file. */
+function keepsNetwork(config: LabConfig, current: LabPlan | undefined): boolean {
+  return config.writtenFor === 'k3d' && current !== undefined;
 }
 
 /** Returns the single values from the flags and the file. kube-proxy's options depend on the driver, so `proxy-mode.ts` adds them later. */

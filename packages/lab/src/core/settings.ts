@@ -98,6 +98,8 @@ export interface LabConfig extends KeptSettings, RequestSettings, KindAddons, Om
   readonly apiAddress?: string | undefined;
   /** The phases of kubeadm that a kind configuration skips: `addon`, `addon/coredns` or `addon/kube-proxy`. */
   readonly skippedPhases?: readonly string[] | undefined;
+  /** The tool that the file was written for, if it is not kubelab. */
+  readonly writtenFor?: 'kind' | 'k3d' | undefined;
   /** The base folder for relative paths, if it is not the folder of the configuration file. */
   readonly pathsFrom?: string | undefined;
   /** The ports that kind would publish on all interfaces, but kubelab publishes only on loopback. */

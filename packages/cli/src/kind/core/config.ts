@@ -93,6 +93,7 @@ export function readKindConfig(
     featureGates,
     runtimeConfig,
     ...(skipped.length > 0 && { skippedPhases: skipped }),
+    writtenFor: 'kind',
     pathsFrom: '.',
     loopbackPorts:
       networking.apiAddress === undefined ? reader.loopbackPorts : reader.loopbackPorts.filter(toNodes),

@@ -117,6 +117,7 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
   options?.end();
   fields.end();
   return {
+    writtenFor: 'k3d',
     name,
     etcd: servers > 1 ? 3 : 1,
     apiservers: servers,
