@@ -36,7 +36,7 @@ export interface MetricsPortOptions {
   readonly key: string;
   readonly log: Logger;
   /** The member's registry. Earlier releases took a function, which still works. */
-  readonly metrics?: Metrics | (() => readonly MetricFamily[]);
+  readonly metrics?: Metrics | (() => readonly MetricFamily[]) | undefined;
 }
 
 /** Loads `node:https` on the first connection, because most labs are never scraped and the module takes memory in every process. */

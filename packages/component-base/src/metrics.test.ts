@@ -70,8 +70,8 @@ test('a metric has a limited number of series, and removing series makes room', 
 });
 
 test('members of one process have separate registries, and pages are separate too', async () => {
-  const registries: Metrics[] = [];
-  const start = ({ metrics }: { metrics: Metrics }) => Promise.resolve(void registries.push(metrics));
+  const registries: unknown[] = [];
+  const start = ({ metrics }: { metrics?: Metrics }) => Promise.resolve(void registries.push(metrics));
   for (const name of ['a', 'b'])
     await startMember({ name, summary: '', flags: {}, start }, [], { log: silentLogger });
   const [a, b] = registries as [Metrics, Metrics];

@@ -1,4 +1,4 @@
-import type { ComponentOptions, FlagSpecs } from '@kubelab/component-base';
+import { type ComponentOptions, type FlagSpecs, Metrics } from '@kubelab/component-base';
 import { readCorefile } from '@kubelab/api/corefile-syntax';
 import { buildChains } from './chain.ts';
 import { serverBlocks } from './core/server-blocks.ts';
@@ -19,9 +19,10 @@ export const dnsForwarder: ComponentOptions<typeof flags> = {
   flags,
   survivesErrors: true,
   async start(context) {
-    const { flags, log, onStop } = context;
+    const { flags, log, metrics = new Metrics(), onStop } = context;
     const { resolve } = await buildChains(serverBlocks(readCorefile('. {\n forward . host\n}').blocks), {
       ...context,
+      metrics,
       serversIn: () => upstreamServers(),
       cluster: () => Promise.reject(new Error('the forwarder does not watch the cluster')),
       onLoop: (message) => log.error(message),

@@ -1,5 +1,5 @@
 import { connectFromNode, createEventRecorder, serveSecurely, servingFlags } from '@kubelab/client';
-import type { ComponentOptions, FlagSpecs } from '@kubelab/component-base';
+import { type ComponentOptions, type FlagSpecs, Metrics } from '@kubelab/component-base';
 import { DEFAULT_CLUSTER_DOMAIN, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { splitList } from '@kubelab/component-base/ip';
 import type { Query } from './core/query.ts';
@@ -44,11 +44,12 @@ export const dns: ComponentOptions<typeof flags> = {
   flags,
   survivesErrors: true,
   async start(context) {
-    const { flags, log, clock, metrics, onStop } = context;
+    const { flags, log, clock, metrics = new Metrics(), onStop } = context;
     // 1. Fill the caches of Services, EndpointSlices and Namespaces, and load the Corefile.
     const { client, createInformers } = await connectFromNode(context, 'dns');
     const server = await followConfig({
       ...context,
+      metrics,
       client,
       createInformers,
       events: createEventRecorder(client, { ...context, component: 'dns', host: flags['node-name'] }),

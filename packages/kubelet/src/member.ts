@@ -4,6 +4,7 @@ import {
   errorMessage,
   KUBERNETES_VERSION,
   logFailure,
+  Metrics,
   realClock,
 } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
@@ -83,7 +84,7 @@ async function start(
   context: ComponentContext<typeof kubeletFlags>,
   { onShutdown, onLabStop, onJoined }: Hooks = {},
 ) {
-  const { flags, clock, log, random, metrics, signal, onStop, beforeStop, fatal } = context;
+  const { flags, clock, log, random, metrics = new Metrics(), signal, onStop, beforeStop, fatal } = context;
 
   // 1. Machine information and the container runtime. The runtime may become available later.
   const machine = await readMachine(flags);
@@ -108,7 +109,7 @@ async function start(
   const facts = nodeFacts(flags, machine, runtime);
 
   // 2. The client for the API server, which need not be available yet.
-  const client = await connectAsNode(context, facts);
+  const client = await connectAsNode({ ...context, metrics }, facts);
   onStop(() => client.close({ isFinal: true }));
 
   // 3. The parts that run pods, and the port for logs, exec and metrics.

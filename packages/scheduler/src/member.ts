@@ -15,6 +15,7 @@ import {
   type ComponentOptions,
   isTuned,
   keepHeapSmall,
+  Metrics,
 } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import {
@@ -109,7 +110,7 @@ async function serveMetrics(
   features: FeatureGates,
   isSynced: () => boolean,
 ): Promise<SchedulerMetrics | undefined> {
-  const { flags, clock, log, metrics, onStop } = context;
+  const { flags, clock, log, metrics = new Metrics(), onStop } = context;
   const reviews = await reviewClients(context);
   if (flags['secure-port'] === 0) return undefined;
   metrics.onScrape(features.collect);

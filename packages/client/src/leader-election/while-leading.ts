@@ -1,7 +1,7 @@
 /** Leader election as the scheduler and the controller manager use it, with upstream's flags. */
 import { hostname } from 'node:os';
 import { type ComponentContext, type FlagSpecs, gauge, Metrics } from '@kubelab/component-base';
-import type { LeaderElectionOptions, RuntimeDeps } from '../types.ts';
+import type { LeaderElectionOptions } from '../types.ts';
 import { runLeaderElection } from './leader-election.ts';
 
 export const leaderElectionFlags = {
@@ -45,16 +45,7 @@ const IS_LEADER = gauge('leader_election_master_status', '1 if this instance hol
 
 /** Starts `work` when the lease is acquired, or immediately without `--leader-elect`. Its signal is aborted when leadership ends. */
 export function whileLeading(
-  {
-    flags,
-    clock,
-    random,
-    log,
-    metrics,
-    signal,
-    onStop,
-    fatal,
-  }: Omit<ComponentContext<typeof leaderElectionFlags>, 'metrics'> & Pick<RuntimeDeps, 'metrics'>,
+  { flags, clock, random, log, metrics, signal, onStop, fatal }: ComponentContext<typeof leaderElectionFlags>,
   lease: Pick<LeaderElectionOptions, 'client' | 'name' | 'events' | 'onStoppedLeading'>,
   work: (signal: AbortSignal) => Promise<unknown>,
 ): void {

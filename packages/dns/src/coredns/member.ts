@@ -7,6 +7,7 @@ import {
   createLogger,
   errorMessage,
   type FlagSpecs,
+  Metrics,
   parseDuration,
 } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
@@ -44,7 +45,7 @@ export const coredns: ComponentOptions<typeof flags> = {
       ? { argv: argv.map((word) => word.replace(/^-(?=\w\w)/, '--')), notices: [] }
       : undefined,
   async start(context) {
-    const { flags, log, clock, metrics, signal, onStop, beforeStop } = context;
+    const { flags, log, clock, metrics = new Metrics(), signal, onStop, beforeStop } = context;
     let chains: Chains | undefined;
     let cluster: Cluster | undefined;
     let waitingLoggedAtMs = -Infinity;
@@ -72,6 +73,7 @@ export const coredns: ComponentOptions<typeof flags> = {
       for (const notice of notices) log.warn(`A part of the Corefile has no effect: ${notice}`);
       const next = await buildChains(serverBlocks(blocks), {
         ...context,
+        metrics,
         cluster: async () => (cluster ??= await connect(context)),
         serversIn: (path) => upstreamServers([path]),
         onLoop: (message) => context.fatal(message),

@@ -14,7 +14,7 @@ const CLIENT_SIGNER = 'kubernetes.io/kube-apiserver-client-kubelet';
 const RETRY_MS = 2000;
 const USER_AGENT = 'kubelet';
 
-type Context = ComponentContext<typeof kubeletFlags>;
+type Context = Required<ComponentContext<typeof kubeletFlags>>;
 
 interface Identity {
   readonly config: ClientConfig;

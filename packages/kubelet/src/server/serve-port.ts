@@ -17,7 +17,7 @@ const JOURNAL_SOCKET = '/run/systemd/journal/socket';
 
 /** Starts the kubelet's HTTPS server. If no serving certificate is configured, the server starts once the cluster has issued one. */
 export async function servePort(
-  context: ComponentContext<typeof kubeletFlags> & KubeletOptions,
+  context: Required<ComponentContext<typeof kubeletFlags>> & KubeletOptions,
   { pods, volumes }: Kubelet,
 ): Promise<void> {
   const { clock, facts, fatal, flags, log, onStop, signal } = context;

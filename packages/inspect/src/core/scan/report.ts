@@ -119,9 +119,9 @@ export function renderScan({
   namespace,
   problems,
   pending,
-  warnings,
+  warnings = [],
   notes,
-}: Scan): string {
+}: Omit<Scan, 'warnings'> & Partial<Scan>): string {
   const label = (subject: Subject, within = namespace) =>
     safe(
       `${subject.kind} ${[undefined, within].includes(subject.namespace) ? '' : `${subject.namespace}/`}${subject.name}`,

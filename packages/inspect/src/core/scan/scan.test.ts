@@ -233,3 +233,9 @@ test('a Forbidden error in a log becomes a question for can-i', async () => {
     /can-i list pods -n n --as=system:serviceaccount:n:a`/,
   );
 });
+
+test('renders a scan from version 0.4, which has no warnings', async () => {
+  const { read, readText } = cluster([]);
+  const { warnings: _, ...found } = await scan(read, 'n', NOW, readText);
+  assert.ok(renderScan(found).startsWith(found.summary));
+});
