@@ -74,7 +74,12 @@ export const KEEPER = [
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: { name: 'kept' },
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '10Mi' } } },
+    spec: {
+      // As with kubeadm, a lab with systemd has no default class.
+      storageClassName: 'standard',
+      accessModes: ['ReadWriteOnce'],
+      resources: { requests: { storage: '10Mi' } },
+    },
   },
   deployment('keeper', 1, {
     ...onFirstNode,
