@@ -113,7 +113,7 @@ export function ignoredSettings(flags: UpFlags, config: LabConfig, plan: LabPlan
     );
 }
 
-/** Versions up to 0.4 ignored k3s's `--flannel-backend`, and their labs must still start with the same file. */
+/** Version 0.4 ignored k3s's `--flannel-backend`, and its labs must still start with the same file. */
 function keepsNetwork(config: LabConfig, current: LabPlan | undefined): boolean {
   return config.writtenFor === 'k3d' && current !== undefined;
 }
