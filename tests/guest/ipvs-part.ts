@@ -146,8 +146,10 @@ export function ipvsPart(guest: Guest): void {
       await patch({ externalTrafficPolicy: 'Local' });
       const [first] = await answer('a a a a', () => fromMachine(`${a.status.hostIP}:${NODE_PORT}`));
       assert.match(first ?? '', /^a 10\.89\.\d+\.1$/);
+      const balancer = await balancerIp();
       await patch({ loadBalancerSourceRanges: ['192.0.2.0/24'] });
-      await answer('nobody nobody nobody nobody', async () => fromMachine(await balancerIp()));
+      await answer('nobody nobody nobody nobody', () => fromMachine(balancer));
+      assert.equal(namesOf(await fromMachine(balancer)), 'nobody nobody nobody nobody');
     },
   );
 

@@ -14,6 +14,7 @@ export interface AnnouncerDeps extends NodeDeps {
   /** This node's address, or one of each family, separated by a comma. */
   readonly nodeIp: string;
   readonly addresses: ReturnType<typeof addressesOf>;
+  readonly hasIpvs?: boolean;
 }
 
 /** Announces the addresses of LoadBalancer Services on the node network. Each address is announced by one node. */
@@ -64,8 +65,10 @@ export class Announcer {
 
   /** Updates the rules for Services with externalTrafficPolicy Local. They are only maintained once such a Service has existed. */
   async #distribute(announced: ReadonlyMap<string, DeepReadonly<Service>>): Promise<void> {
-    this.#announced = announced;
-    const { informers, nodeIp } = this.#deps;
+    const { informers, nodeIp, hasIpvs = false } = this.#deps;
+    // IPVS would capture a packet that is meant for another node, and deliver it to a local pod. Such a packet is
+    // not tracked, so it would also bypass the Service's source ranges.
+    this.#announced = hasIpvs ? new Map() : announced;
     const isLocal = ({ spec }: DeepReadonly<Service>) => spec.externalTrafficPolicy === 'Local';
     if (
       this.#distributors.length === 0 &&

@@ -74,8 +74,11 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     const allSettings = chosen.map(({ settings }) => settings);
     const policies = flags['network-policies'] ? await policiesOf(deps, allSettings) : undefined;
     const nodeIp = flags['node-ip'];
+    const hasIpvs = flags['proxy-mode'] === 'ipvs';
     const announcer =
-      nodeIp === undefined ? undefined : new Announcer({ ...deps, nodeIp, addresses: addressesOf(nodeIp) });
+      nodeIp === undefined
+        ? undefined
+        : new Announcer({ ...deps, nodeIp, hasIpvs, addresses: addressesOf(nodeIp) });
     for (const part of [...proxies, announcer, policies]) onStop(() => part?.stop());
     watchSctp(informers, log);
 
