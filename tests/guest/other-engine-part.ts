@@ -60,6 +60,15 @@ export function otherEnginePart(guest: Guest, name: keyof typeof ENGINES): void 
     assert.match(await guest.ok(login, './kubelab doctor'), found);
   });
 
+  if (name === 'podman')
+    step('doctor suggests rules for the FORWARD policy that Docker leaves behind', async () => {
+      // An earlier part may have reset the policy by disabling ufw.
+      const json = await guest.ok(login, 'iptables -P FORWARD DROP && ./kubelab doctor --json');
+      const commands = json.match(/(?<=sudo )iptables [^\\]+/g) ?? [];
+      assert.equal(commands.length, 2, json);
+      await guest.ok(login, commands.join(' && '));
+    });
+
   checkUp(lab);
 
   step('pods of a loaded image run, and are reached through DNS, a Service and an Ingress', async () => {

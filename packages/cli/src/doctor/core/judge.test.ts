@@ -310,6 +310,33 @@ const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>,
     /-P FORWARD ACCEPT/,
   ],
   [
+    "Docker's rules do not exempt podman from DROP",
+    {
+      ...machine(ENGINES.podmanSocket),
+      firewall: { active: [], forward: '-P FORWARD DROP\n-A FORWARD -j DOCKER-USER\n' },
+    },
+    { firewall: 'warning' },
+    /-A FORWARD -i podman\+ -j ACCEPT/,
+  ],
+  [
+    "DROP is fine with podman's own rules",
+    {
+      ...machine(ENGINES.podmanSocket),
+      firewall: { active: [], forward: '-P FORWARD DROP\n-A FORWARD -j NETAVARK_FORWARD\n' },
+    },
+    {},
+    /FORWARD policy DROP/,
+  ],
+  [
+    'DROP is fine with the suggested rules for podman',
+    {
+      ...machine(ENGINES.podmanSocket),
+      firewall: { active: [], forward: '-P FORWARD DROP\n-A FORWARD -i podman+ -j ACCEPT\n' },
+    },
+    {},
+    /FORWARD policy DROP/,
+  ],
+  [
     'a proxy that only the shell has is warned of',
     ubuntu({ proxies: { https_proxy: 'http://me:secret@proxy:3128' } }),
     { proxy: 'warning' },

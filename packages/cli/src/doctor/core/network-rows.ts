@@ -33,6 +33,12 @@ export function ports({ takenPorts }: Facts): Verdict {
   };
 }
 
+/** These rules are appended, so they only accept packets that no earlier rule has dropped. */
+const ACCEPT_PODMAN = [
+  'sudo iptables -A FORWARD -i podman+ -j ACCEPT',
+  'sudo iptables -A FORWARD -o podman+ -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT',
+];
+
 export function firewall(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
   const { engine, host } = facts;
   if (host.platform !== 'linux' || vmOf(facts, driver) !== undefined) return undefined;
@@ -43,7 +49,17 @@ export function firewall(facts: Facts, driver: DriverCapabilities): Verdict | un
   // The firewall only matters for a rootful container engine. The netns driver adds its own firewall rules, and a rootless engine has its
   // own network namespace.
   if (!driver.needsEngine || engine.state !== 'running' || isRootless(facts, driver)) return fine(found);
-  if (policy === 'DROP' && !/-j (DOCKER|ACCEPT)/.test(forward)) {
+  // Docker and ufw set the policy to DROP. podman's own nftables table cannot override it. With its iptables
+  // backend, podman adds rules to this chain, but only when the first container starts.
+  if (policy === 'DROP' && engine.isPodman === true && !/-j (NETAVARK|CNI)|-i podman/.test(forward)) {
+    return {
+      level: 'warning',
+      found,
+      problem: 'podman has no rules in that chain; if it uses nftables, nodes cannot reach the control plane',
+      mend: `after each boot, run ${ACCEPT_PODMAN.map((command) => `"${command}"`).join(' and ')}`,
+    };
+  }
+  if (policy === 'DROP' && engine.isPodman !== true && !/-j (DOCKER|ACCEPT)/.test(forward)) {
     return {
       level: 'wrong',
       found,
