@@ -233,6 +233,26 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
   );
 
   labTest(
+    "the components of a joined node have every permission that they have on the lab's own nodes",
+    { skip: kubectl === undefined ? 'no kubectl is installed' : false },
+    async () => {
+      await lab.ok(['token', 'create']);
+      const rulesOf = async (user: string) => {
+        const table = await lab.kubectlOk(['auth', 'can-i', '--list', '-n', 'kube-system', `--as=${user}`]);
+        return new Set(table.split('\n').map((row) => row.replaceAll(/ +/g, ' ')));
+      };
+      for (const [user, account] of [
+        ['system:kube-dns', 'kube-dns'],
+        ['system:kube-proxy', 'kube-proxy'],
+        ['kubelab:ingress', 'kubelab-ingress'],
+      ] as const) {
+        const joined = await rulesOf(`system:serviceaccount:kube-system:${account}`);
+        assert.deepEqual([...(await rulesOf(user)).difference(joined)], []);
+      }
+    },
+  );
+
+  labTest(
     'a node outside the lab joins with the command from "kubelab token create", and "kubelab remove" removes it',
     async () => {
       const command = (await lab.ok(['token', 'create'])).trim().split(' ').slice(1);

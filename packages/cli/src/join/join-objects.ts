@@ -75,6 +75,9 @@ export async function writeJoinObjects(client: KubeClient, lab: DriverLab): Prom
   await bind('kubelab:node-network-policies', 'kubelab:network-policies', account('kube-proxy'));
   await bind('kubelab:node-trace-reporter', 'kubelab:trace-reporter', account('kube-proxy'));
   await bind('kubelab:node-ingress', 'kubelab:ingress', account('kubelab-ingress'));
+  // Each component asks the API server who may read its metrics.
+  for (const name of accounts)
+    await bind(`kubelab:node-auth:${name}`, 'system:auth-delegator', account(name));
 }
 
 async function grant(

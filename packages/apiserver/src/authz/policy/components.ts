@@ -125,14 +125,18 @@ export const componentRoles: readonly BootstrapRole[] = [
     rules: [allow('list watch').of('', 'endpoints services'), events],
     subjects: [user('system:kube-dns'), serviceAccount('kube-system', 'kube-dns')],
   },
-  // kubeadm creates this role. It applies to the DNS servers on the nodes, and to those in pods.
+  // kubeadm creates this role. The subjects are the DNS servers on the lab's nodes, on joined nodes and in pods.
   {
     name: 'system:coredns',
     rules: [
       allow('list watch').of('', 'endpoints services pods namespaces'),
       allow('list watch').of('discovery.k8s.io', 'endpointslices'),
     ],
-    subjects: [user('system:kube-dns'), serviceAccount('kube-system', 'coredns')],
+    subjects: [
+      user('system:kube-dns'),
+      serviceAccount('kube-system', 'kube-dns'),
+      serviceAccount('kube-system', 'coredns'),
+    ],
   },
   // The permissions that the API servers need when they call kubelets. The kubelets check them with a SubjectAccessReview.
   {
