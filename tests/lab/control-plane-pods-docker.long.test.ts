@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
@@ -69,7 +70,7 @@ suite('a static-pod control plane on the docker driver', {
   test('etcdctl snapshot restore brings back a deleted object, and the control plane pods become Ready again', {
     skip: etcdctl === undefined ? 'no etcd here' : false,
   }, async () => {
-    await lab.ok(['cp', etcdctl ?? '', 'node-1:/usr/local/bin/etcdctl']);
+    await lab.ok(['cp', await realpath(etcdctl ?? ''), 'node-1:/usr/local/bin/etcdctl']);
     await lab.kubectlOk(['create', 'configmap', 'saved']);
     const pki = '/etc/kubernetes/pki/etcd';
     const access = `--endpoints=https://127.0.0.1:2379 --cacert=${pki}/ca.crt --cert=${pki}/server.crt --key=${pki}/server.key`;

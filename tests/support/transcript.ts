@@ -138,13 +138,17 @@ async function runSteps(session: Session, env: Readonly<Record<string, string>>)
 
 /** Older versions of kubectl read Endpoints to describe a Service, which makes the server send a warning. */
 const ENDPOINTS_WARNING = 'Warning: v1 Endpoints is deprecated';
+/** kubectl 1.33 may log this if its own `--timeout` ends a watch within a second. */
+const SHORT_WATCH_WARNING = 'err="very short watch: ';
 
 /** Removes irrelevant differences, such as column widths and output that depends on the kubectl version. */
 const tidy = (output: string): string =>
   output
     .split('\n')
     .map((line) => line.trim().replaceAll(/\s+/g, ' '))
-    .filter((line) => line !== '' && !line.startsWith(ENDPOINTS_WARNING))
+    .filter(
+      (line) => line !== '' && !line.startsWith(ENDPOINTS_WARNING) && !line.includes(SHORT_WATCH_WARNING),
+    )
     .map((line) => `${line}\n`)
     .join('');
 
