@@ -21,7 +21,9 @@ test('when the lab stops, containers stop group by group, no pod changes, and a 
   await eventually('the pods run', () => statuses().every((status) => status?.phase === 'Running'));
   const before = statuses();
   const engine = { listPods: (uid?: string) => runtime.listPods(uid) } as Runtime;
-  await prepareLabStop(engine, rootDir);
+  const prepared = await prepareLabStop(engine, rootDir);
+  Object.assign(engine, { scheme: 'cri-o' });
+  assert.equal(prepared.scheme, 'cri-o', 'the runtime may learn its name later');
   const stops = t.mock.method(runtime, 'stopContainer');
   const request = async (group: string) => {
     await writeFile(join(rootDir, 'lab-stop', group), '');

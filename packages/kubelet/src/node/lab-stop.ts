@@ -40,7 +40,10 @@ export async function prepareLabStop(runtime: Runtime, rootDir: string): Promise
     const listing = await runtime.listPods(podUid);
     return { ...listing, containers: listing.containers.map(marked) };
   }
-  return { ...runtime, listPods };
+  // A copy would freeze the getters of a CRI runtime, which change once it has reported its name.
+  return new Proxy(runtime, {
+    get: (target, name): unknown => (name === 'listPods' ? listPods : Reflect.get(target, name)),
+  });
 }
 
 /** Serves the pending requests. Afterwards, the kubelet runs no pods until it restarts. */
