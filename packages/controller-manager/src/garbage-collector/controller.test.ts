@@ -1,15 +1,16 @@
 import assert from 'node:assert/strict';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import {
   ConfigMap,
   CustomResourceDefinition,
+  Event,
   errors,
   type OwnerReference,
   PersistentVolume,
   Pod,
   ServiceAccount,
 } from '@kubelab/api';
-import { failing, type FakeKubeClient } from '@kubelab/client/testing';
+import { type FakeKubeClient, failing } from '@kubelab/client/testing';
 import { repetitions } from '@kubelab/component-base/testing';
 import fc from 'fast-check';
 import { type Harness, podSpec, startHarness } from '../testing/harness.ts';
@@ -335,4 +336,20 @@ test('K3 a cluster-scoped object with a namespaced owner is never collected', as
   client.seed(PersistentVolume, { metadata: { name: 'disk', ownerReferences: [ref('gone')] }, spec: {} });
   await pass(120_000);
   assert.deepEqual([names(client), client.objects(PersistentVolume).length], [[], 1]);
+});
+
+test('a dependent is deleted even if no watch ever reports its owner', async (t) => {
+  const { client, pass, stop } = await start({});
+  t.after(stop);
+  client.served.push(Event);
+  await pass(61_000);
+  // The collector does not watch Events, so this owner is like one that an expired watch has missed.
+  const metadata = { name: 'owner', namespace: 'default', uid: uidOf('owner') };
+  client.seed(Event, { metadata, involvedObject: {} });
+  seed(client, 'dependent', [{ ...ref('owner'), kind: 'Event' }]);
+  await pass(1_000);
+  assert.deepEqual(names(client), ['dependent']);
+  await client.delete(Event, metadata);
+  await pass(31_000);
+  assert.deepEqual(names(client), []);
 });

@@ -39,6 +39,7 @@ const DISCOVERY_RETRY_MS = 10_000;
 const DISCOVERY_DELAY_MS = 250;
 const SYNC_RETRY_MS = 200;
 const UNLISTED_OWNER_RETRY_MS = 1000;
+const UNSEEN_OWNER_RETRY_MS = 30_000;
 const LISTING_TIMEOUT_MS = 30_000;
 
 export function garbageCollector(
@@ -108,10 +109,14 @@ export function garbageCollector(
     const areThere = owners.every((owner) => owner !== undefined && owner.state !== 'waits-for-dependents');
     if (areThere && invalid.length === 0) return done;
     if (owners.includes(undefined) && isStillListing()) return { requeueAfterMs: SYNC_RETRY_MS };
-    // If an owner is deleted before its kind has been listed, no watch event reports the deletion. In that case, check again later.
-    const mayMissOwner = owners.includes(undefined) && !monitors.hasSynced();
+    const requeueAfterMs = monitors.hasSynced() ? UNSEEN_OWNER_RETRY_MS : UNLISTED_OWNER_RETRY_MS;
     await collect(node);
-    return mayMissOwner ? { requeueAfterMs: UNLISTED_OWNER_RETRY_MS } : done;
+    // An owner that is not in the graph may be deleted before the first list, or before the list that follows
+    // an expired watch. No event reports that deletion, so check again later.
+    const mayMissOwner = node.owners.some(
+      (owner) => graph.get(owner.uid) === undefined && !absent.has(owner, node.namespace),
+    );
+    return mayMissOwner ? { requeueAfterMs } : done;
   }
 
   /** Records an event if the owner is in another namespace, because the deletion of the dependent would otherwise be surprising. */
