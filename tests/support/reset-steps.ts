@@ -101,4 +101,10 @@ export async function checkReset({ kubelab, kubectl }: Commands, scratch: string
     60_000,
     500,
   );
+  // The API is down during the rebuild. If that lasts longer than the renew deadline, the leading scheduler
+  // exits and restarts, possibly after the reset has returned. Later tests need a running scheduler.
+  const renewTime = () =>
+    kubectl('get', 'lease/kube-scheduler', '-n', 'kube-system', '-o', 'jsonpath={.spec.renewTime}');
+  const first = await eventually('the scheduler has a Lease', renewTime, 60_000);
+  await eventually('the scheduler renews its Lease', async () => (await renewTime()) !== first, 60_000);
 }
