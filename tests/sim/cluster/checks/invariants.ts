@@ -87,9 +87,10 @@ function checkExpectations(world: World, state: State, api: ApiNetwork): void {
       (owner?.kind === Job.kind && pod.status?.phase === 'Succeeded') || (after && isPodActive(pod));
     if (!isUseful) useful.delete(uid);
     else if (before === undefined || useful.has(uid)) useful.set(uid, pod);
-    if (before !== undefined || owner === undefined) return;
+    if (owner === undefined || (before && controllerOf(before)?.uid === owner.metadata.uid)) return;
+    // Adoptions are logged too, because a paused leader cannot know which pods its successor has adopted.
     creations.add(owner.metadata.uid, caller);
-    if (!creations.isOrderly(owner.metadata.uid, caller)) return;
+    if (before !== undefined || !creations.isOrderly(owner.metadata.uid, caller)) return;
     const own = [...useful.values()].filter((one) => controllerOf(one)?.uid === owner.metadata.uid);
     const place = (one: Pod) => `${targetNode(one)} ${one.metadata.labels?.['controller-revision-hash']}`;
     const { spec } = owner as Job;
