@@ -1,4 +1,5 @@
 import {
+  claimNamesOf,
   ConfigMap,
   CronJob,
   DaemonSet,
@@ -12,6 +13,7 @@ import {
   PersistentVolumeClaim,
   Pod,
   PriorityClass,
+  ReplicaSet,
   ResourceQuota,
   type ResourceType,
   Service,
@@ -20,6 +22,7 @@ import {
 } from '@kubelab/api';
 import { type KubeClient, TransportError } from '@kubelab/client';
 import { must } from '@kubelab/component-base';
+import { DESIRED_REPLICAS } from '../../../packages/controller-manager/src/deployment/draft.ts';
 import {
   HOLLOW,
   type Manifest,
@@ -47,7 +50,7 @@ export class User {
   readonly #cluster: Cluster;
   readonly #state: State;
   readonly #manifests: Manifest[];
-  /** Temporary pods, and pods that were created too late for their Job. Kubernetes leaves them running. */
+  /** Pods that are temporary, came too late for their Job, or can never start. Kubernetes leaves them alone. */
   readonly #strays = new Set<string>();
   #version = 1;
 
@@ -61,6 +64,7 @@ export class User {
       if (before === undefined && owner?.kind === Job.kind && owner.status?.conditions?.length)
         this.#strays.add(metadata.uid);
     });
+    this.#watchReplacedClaims();
     const choices = [...Object.keys(WORKLOADS), 'Deployment', 'StatefulSet', 'Job'];
     const kinds = new Set(
       hasWorkloads ? [world.pick(choices), world.pick(choices), world.pick(choices)] : [],
@@ -78,6 +82,27 @@ export class User {
       ...(hasWorkloads && world.chance(0.25) ? [quota(world)] : []),
       ...[...kinds].flatMap((kind) => must(WORKLOADS[kind])(world)),
     ];
+  }
+
+  /**
+   * As in Kubernetes, a scheduler with a stale cache can mistake a new claim for a deleted, bound claim of the
+   * same name. It then binds the pod without choosing a volume, so the pod never starts.
+   */
+  #watchReplacedClaims(): void {
+    const state = this.#state;
+    const deleted = new Set<string>();
+    const createdMs = ({ metadata }: KubeObject) => must(state.createdMs.get(metadata.uid));
+    state.on(PersistentVolumeClaim, ({ after, object: claim }) => {
+      if (after === undefined && claim.spec?.volumeName) deleted.add(claim.metadata.name);
+    });
+    state.on(Pod, ({ before, object: pod }) => {
+      if (pod.spec.nodeName === before?.spec.nodeName) return;
+      for (const name of claimNamesOf(pod)) {
+        const claim = state.named(PersistentVolumeClaim, name);
+        if (claim && deleted.has(name) && !claim.spec?.volumeName && createdMs(claim) <= createdMs(pod))
+          this.#strays.add(pod.metadata.uid);
+      }
+    });
   }
 
   /** Creates the objects that are missing. */
@@ -170,6 +195,14 @@ export class User {
         await this.send('remove a finalizer', nameOf(pod), (client) =>
           client.patch(Pod, pod.metadata, { metadata: { finalizers: null } }, { type: 'merge' }),
         );
+    // As in Kubernetes, a `Recreate` Deployment stalls if it is scaled while several ReplicaSets have replicas.
+    for (const deployment of state.all(Deployment)) {
+      const { strategy, replicas } = deployment.spec;
+      const active = state.ownedBy(deployment, ReplicaSet).filter(({ spec }) => spec.replicas !== 0);
+      const stale = active.find(({ metadata }) => metadata.annotations?.[DESIRED_REPLICAS] !== `${replicas}`);
+      if (strategy?.type === 'Recreate' && active.length > 1 && stale !== undefined)
+        await this.#patch('scale down a stalled ReplicaSet', ReplicaSet, stale, { replicas: 0 });
+    }
     for (const job of state.all(CronJob))
       if (job.spec.suspend !== true) await this.#patch('suspend', CronJob, job, { suspend: true });
     for (const limits of state.all(ResourceQuota))
