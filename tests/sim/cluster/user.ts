@@ -50,7 +50,7 @@ export class User {
   readonly #cluster: Cluster;
   readonly #state: State;
   readonly #manifests: Manifest[];
-  /** Pods that are temporary, came too late for their Job, or can never start. Kubernetes leaves them alone. */
+  /** Pods that Kubernetes does not delete: temporary, created after their Job ended, or unable to start. */
   readonly #strays = new Set<string>();
   #version = 1;
 
