@@ -208,6 +208,7 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
         else yield { type: frame.type, object: nameKind(type, frame.object as T) };
       }
     } catch (error) {
+      if (isStatus(error, 'Unauthorized')) config.onUnauthorized?.();
       // CLIENT-3
       const asksForRetry = isStatus(error, 'ServiceUnavailable') && error.retryAfterSeconds !== undefined;
       if (error instanceof TransportError || asksForRetry) servers.failed(server, error, lost);

@@ -43,9 +43,14 @@ export function grpcTransport(
     async *watch(path, query, signal) {
       const authorization = await authorizationNow();
       if (signal.aborted) return;
+
+      // The server authenticates each watch with the token that opened its stream, so a new token needs a
+      // new stream.
+      for (const stream of streams) if (stream.authorization !== authorization) stream.retire();
       streams = streams.filter(({ isOver }) => !isOver);
-      let stream = streams.find(({ size }) => size < WATCHES_PER_STREAM);
+      let stream = streams.find(({ isRetired, size }) => !isRetired && size < WATCHES_PER_STREAM);
       if (stream === undefined) streams.push((stream = new WatchStream(client, authorization)));
+
       yield* stream.watch(path, query, signal);
     },
     close() {
@@ -58,12 +63,15 @@ export function grpcTransport(
 /** A bidirectional gRPC stream that multiplexes watches by ID. */
 class WatchStream {
   isOver = false;
+  isRetired = false;
+  readonly authorization: string | undefined;
   readonly #server: string;
   readonly #call: KubeWatchCall;
   readonly #watches = new Map<number, Channel<WatchFrame>>();
   #lastId = 0;
 
   constructor(client: KubeApiClient, authorization: string | undefined) {
+    this.authorization = authorization;
     this.#server = client.url;
     this.#call = client.watch({ authorization });
     this.#call.on('data', (message: WatchResponse) => this.#receive(message));
@@ -91,7 +99,20 @@ class WatchStream {
       signal.removeEventListener('abort', onAbort);
       // If the client ended the watch, tell the server to cancel it.
       if (this.#watches.delete(id) && !this.isOver) this.#call.write({ cancel: id });
+      this.#closeIfDrained();
     }
+  }
+
+  /** Takes no more watches, and closes the stream when its last watch has ended. */
+  retire(): void {
+    this.isRetired = true;
+    this.#closeIfDrained();
+  }
+
+  #closeIfDrained(): void {
+    if (!this.isRetired || this.isOver || this.size > 0) return;
+    this.isOver = true;
+    this.cancel();
   }
 
   cancel(): void {

@@ -86,10 +86,11 @@ async function restWire(): Promise<Wire & { connectionCount(): Promise<number> }
   };
 }
 
-async function grpcWire(): Promise<Wire> {
+async function grpcWire(): Promise<Wire & { streamCount(): number }> {
   const seen: Seen[] = [];
   const watches = new Map<string, { id: number; stream: KubeWatchStream }>();
   let streamCount = 0;
+  let openStreamCount = 0;
   let hangs = false;
   const server = kubeApiServer({
     async call({ verb, path, query, contentType, body }, call) {
@@ -124,8 +125,10 @@ async function grpcWire(): Promise<Wire> {
         });
         watches.set(`${streamId} ${start.id}`, { id: start.id, stream });
       });
+      openStreamCount++;
       await stream.ended;
-      watches.clear();
+      openStreamCount--;
+      for (const [key, watch] of watches) if (watch.stream === stream) watches.delete(key);
     },
   });
   const port = await server.listen('127.0.0.1:0');
@@ -143,6 +146,7 @@ async function grpcWire(): Promise<Wire> {
       watches.clear();
     },
     watchCount: () => watches.size,
+    streamCount: () => openStreamCount,
     hang: () => (hangs = true),
     async stop() {
       line.cut();
@@ -258,6 +262,30 @@ for (const [name, open] of [
       await eventually('the watch is open', () => wire.watchCount() === 1);
       wire.send('ERROR', { ...errors.expired('too old: ä').status });
       await ended;
+    });
+
+    test('each watch uses the current token, and reports a rejected one', async (t) => {
+      let generation = 1;
+      const rotating = createClient(
+        {
+          servers: [wire.url],
+          userAgent: 'tester/1',
+          freshToken: () => Promise.resolve(`token-${generation}`),
+          onUnauthorized: () => void generation++,
+        },
+        deps,
+      );
+      t.after(() => rotating.close());
+
+      for (const token of ['token-1', 'token-2']) {
+        await eventually('the previous watch is closed', () => wire.watchCount() === 0);
+        const rejected = assert.rejects(Array.fromAsync(rotating.watch(ConfigMap)), /Unauthorized/);
+        await eventually('the watch is open', () => wire.watchCount() === 1);
+        assert.equal(last()?.authorization, `Bearer ${token}`);
+        wire.send('ERROR', { ...errors.unauthorized().status });
+        await rejected;
+      }
+      await eventually('the watch is closed', () => wire.watchCount() === 0);
     });
 
     test('when a server crashes, its watches fail with TransportError and the client switches to another server', async () => {
@@ -376,4 +404,28 @@ test('a gRPC client can have more watches than one stream carries', async (t) =>
   wire.endWatches();
   await Promise.all(watching);
   assert.equal(eventCount, 450);
+});
+
+test('a gRPC stream with an old token carries its watches to their end, and is then closed', async (t) => {
+  const wire = await grpcWire();
+  const deps = { clock: realClock, random: realRandom, log: silentLogger };
+  let token = 'old';
+  const freshToken = () => Promise.resolve(token);
+  const client = createClient({ servers: [wire.url], userAgent: 'tester/1', freshToken }, deps);
+  t.after(async () => {
+    client.close();
+    await wire.stop();
+  });
+
+  const older = Array.fromAsync(client.watch(ConfigMap));
+  await eventually('the first watch is open', () => wire.watchCount() === 1);
+  token = 'new';
+  const newer = Array.fromAsync(client.watch(ConfigMap));
+  await eventually('both watches are open', () => wire.watchCount() === 2);
+  assert.equal(wire.streamCount(), 2);
+
+  wire.send('ADDED', { metadata: { name: 'a', resourceVersion: '1' } });
+  wire.endWatches();
+  assert.deepEqual([(await older).length, (await newer).length], [1, 1]);
+  await eventually('only the stream with the new token is open', () => wire.streamCount() === 1);
 });
