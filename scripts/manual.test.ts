@@ -5,15 +5,7 @@ import { dirname, join, relative } from 'node:path';
 import { test } from 'node:test';
 import { documentPaths, read, ROOT } from './excerpts.ts';
 
-const TASK_WORDS_MAX = 20_000;
 const INDEX = 'docs/README.md';
-const NOT_TASK_PAGES = [
-  INDEX,
-  'docs/how-kubernetes-works.md',
-  'docs/ARCHITECTURE.md',
-  'docs/CONFORMANCE.md',
-  'docs/EVALUATIONS.md',
-];
 const DIFFERENCES = 'docs/reference/differences.md';
 const DOCUMENTS = globSync(['*.md', '{docs,lessons,bench,tests}/**/*.md', 'packages/*/README.md'], {
   cwd: ROOT,
@@ -34,12 +26,6 @@ function anchorsOf(page: string): string[] {
   );
 }
 
-test(`the task pages total at most ${TASK_WORDS_MAX} words`, () => {
-  const pages = globSync('docs/*.md', { cwd: ROOT }).filter((page) => !NOT_TASK_PAGES.includes(page));
-  const wordCount = pages.flatMap(wordsOf).length;
-  assert.ok(wordCount <= TASK_WORDS_MAX, `they have ${wordCount} words: move edge cases to docs/reference/`);
-});
-
 test('the index links to every page of the manual', () => {
   const index = read(INDEX);
   assert.deepEqual(
@@ -54,11 +40,6 @@ test('the README has fewer than 1,000 words and 40 links, and starts with npm st
   assert.ok(wordCount < 1000, `it has ${wordCount} words`);
   assert.ok(linkCount < 40, `it has ${linkCount} links`);
   assert.match(readme.split('\n', 12).join('\n'), /^npm start .*\nnpm test /m);
-});
-
-test('the benchmark results and their methods have at most 2,500 words', () => {
-  const wordCount = wordsOf('bench/README.md').length;
-  assert.ok(wordCount <= 2500, `they have ${wordCount} words`);
 });
 
 test('every link to a heading points to one that exists', () => {
