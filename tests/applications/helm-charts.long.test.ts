@@ -4,6 +4,10 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { execute, must, type Outcome, ROOT, TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
+
+// A hook fails on purpose, and the charts' pods crash until their dependencies are ready.
+expectWarnings(FAILING_PODS);
 
 /** Takes a release through its life cycle with the real Helm, on a lab without containers. */
 

@@ -6,8 +6,12 @@ import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { type DebianImage, writeDebianImage } from '../support/debian-image.ts';
 import { installedKubectls, ROOT, TestLab } from '../support/lab.ts';
+import { expectWarnings } from '../support/logged-errors.ts';
 import type { Pod } from '../support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+
+// An autoscaler has no metrics until its pods have run for a while.
+expectWarnings(/"controller":"horizontalpodautoscaling"/);
 
 /** Follows tutorials of Kubernetes' documentation as a reader would, with real programs from Debian. */
 const kubectl = [...installedKubectls(['1.33', '1.32', '1.31', '1.30']).values()][0];

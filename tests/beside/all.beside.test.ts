@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { must } from '@kubelab/component-base';
+import { BROKEN_OBJECTS, expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { UPSTREAM_DIR, withoutUpstream } from '../support/upstream.ts';
 import { Cluster } from './cluster.ts';
 import { knownDifference } from './differences.ts';
@@ -17,6 +18,9 @@ import { servicesAndClaims } from './scenarios/services-and-claims.ts';
 import { tasks } from './scenarios/tasks.ts';
 import { workloads } from './scenarios/workloads.ts';
 import { type Scenarios, Stage } from './stage.ts';
+
+// The scenarios create broken objects on purpose.
+expectWarnings(FAILING_PODS, BROKEN_OBJECTS);
 
 // Scenarios mostly wait, so several run at once, except for those that change nodes.
 playBeside({ nodes: 1, atOnce: 6 }, [

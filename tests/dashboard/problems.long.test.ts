@@ -6,6 +6,10 @@ import type { Browser, Page } from 'playwright-core';
 import { findBrowser, launchBrowser, openPage } from '../support/browser.ts';
 import { TestLab } from '../support/lab.ts';
 import { lessonsUnavailable } from '../support/lessons.ts';
+import { BROKEN_OBJECTS, expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
+
+// The tests break applications on purpose.
+expectWarnings(FAILING_PODS, BROKEN_OBJECTS, /"msg":"plugin\/errors: /);
 
 const MARKUP = '<img src=x onerror=alert(1)> `id`';
 const skip = findBrowser() === undefined ? 'no Chromium on PATH' : await lessonsUnavailable();

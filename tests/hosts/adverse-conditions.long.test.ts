@@ -12,7 +12,11 @@ import { startTimeOf } from '../../packages/lab/src/processes/start-time.ts';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { HollowLab } from '../support/hollow-lab.ts';
 import { execute, must, TestLab } from '../support/lab.ts';
+import { expectWarnings } from '../support/logged-errors.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+
+// One test fills the disk.
+expectWarnings(/no space left|ENOSPC/);
 
 const WAIT_MS = 120_000;
 const noRoot = (process.platform !== 'linux' || process.getuid?.() !== 0) && 'needs root on Linux';

@@ -10,6 +10,10 @@ import { eventually, waitForTurn } from '@kubelab/component-base/testing';
 import { WebhookServer } from '../../packages/apiserver/src/testing/webhook-server.ts';
 import { BUSY } from '../support/hog.ts';
 import { TestLab } from '../support/lab.ts';
+import { expectWarnings } from '../support/logged-errors.ts';
+
+// The tests overload the API server.
+expectWarnings(/[Tt]oo many requests|timed out|[Dd]eadline exceeded/);
 
 const FLOOD_MS = 30_000;
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';

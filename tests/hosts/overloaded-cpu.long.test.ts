@@ -1,4 +1,8 @@
+import { expectWarnings } from '../support/logged-errors.ts';
 import { type LabSize, starvedLabs } from '../support/starved-lab.ts';
+
+// Requests time out on an overloaded core.
+expectWarnings(/timed out|[Dd]eadline exceeded/);
 
 /** The default is 17 times a lab's node monitor grace period. */
 const BUSY_SECONDS = Number(process.env.BUSY_SECONDS ?? 60);

@@ -22,7 +22,7 @@ import {
   ownName,
   ROOT,
 } from '../support/lab.ts';
-import { noteLoggedErrors } from '../support/logged-errors.ts';
+import { noteLoggedErrors, noteRepeatedWarnings } from '../support/logged-errors.ts';
 import type { Node, Pod } from '../support/objects.ts';
 import { checkReset } from '../support/reset-steps.ts';
 import { prerequisite, test } from '../support/story.ts';
@@ -348,6 +348,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
     const kept = folderForLogs(PROJECT);
     const log = await composed('logs').catch(String);
     noteLoggedErrors(log);
+    await noteRepeatedWarnings(log, join(folder, 'lab'));
     await writeFile(join(kept, 'compose.log'), log);
     const recorded = await tryKubelab('record', join(kept, 'run.html'));
     t.after(() =>

@@ -4,8 +4,12 @@ import { after, before, suite, test } from 'node:test';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { KIND_HEADER, KindCaller } from '../support/kind.ts';
 import { ownName } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { findBusybox, writeTestImage } from '../support/test-image.ts';
 import { labTraces } from '../support/traces.ts';
+
+// A pod uses an image before it is loaded.
+expectWarnings(FAILING_PODS);
 
 const busybox = findBusybox();
 const skip = (busybox === undefined && 'no static busybox is installed') || (await reserveEngine());

@@ -8,6 +8,10 @@ import { eventually } from '@kubelab/component-base/testing';
 import { findProgram } from '@kubelab/lab/processes';
 import { parse, stringify } from 'yaml';
 import { execute, installedKubectls, must, TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
+
+// A pod with a forbidden sysctl cannot start.
+expectWarnings(FAILING_PODS);
 
 const kubectl = [...installedKubectls(['1.33']).values()].at(-1);
 const [etcdctl, openssl] = await Promise.all([findProgram('etcdctl'), findProgram('openssl')]);

@@ -3,6 +3,10 @@ import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
+
+// A container keeps exceeding its memory limit.
+expectWarnings(FAILING_PODS);
 
 const kubectl = installedKubectls(['1.33']).values().next().value;
 const WAIT_MS = 180_000;

@@ -3,6 +3,10 @@ import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
+
+// The tests break the pods of the add-ons.
+expectWarnings(FAILING_PODS);
 
 const SIZE = ['--control-plane', 'pods', '--etcd', '1', '--apiservers', '1', '--nodes', '1'];
 const SLOW = { timeoutMs: 900_000 };

@@ -6,7 +6,11 @@ import { eventually } from '@kubelab/component-base/testing';
 import { findProgram } from '../../packages/lab/src/entries/processes.ts';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { installedKubectls, TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import type { Pod } from '../support/objects.ts';
+
+// The tests stop the control plane by editing its manifests, which the fault log does not record.
+expectWarnings(FAILING_PODS, /connection refused|no backend is reachable/);
 
 /** Tests container labs whose control plane runs as pods, including their backups. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);

@@ -7,6 +7,10 @@ import type { Browser, Page } from 'playwright-core';
 import { findBrowser, launchBrowser, openPage } from '../support/browser.ts';
 import { ROOT, TestLab } from '../support/lab.ts';
 import { lessonsUnavailable } from '../support/lessons.ts';
+import { BROKEN_OBJECTS, expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
+
+// Lessons break applications on purpose.
+expectWarnings(FAILING_PODS, BROKEN_OBJECTS, /"msg":"plugin\/errors: /);
 
 const WAIT_MS = 120_000;
 const browserPath = findBrowser();

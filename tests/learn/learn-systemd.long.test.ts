@@ -3,6 +3,10 @@ import { after, before, suite, test } from 'node:test';
 import { COURSE, needsSystemd, testLesson, WITH_TOOLS, withoutTool } from '../support/course.ts';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { TestLab } from '../support/lab.ts';
+import { expectWarnings } from '../support/logged-errors.ts';
+
+// These lessons break every part of the cluster from inside the nodes, which the fault log does not record.
+expectWarnings(/./);
 
 suite('the lessons that need systemd', { skip: withoutTool('crictl') || (await reserveEngine()) }, () => {
   const lab = new TestLab('admin');

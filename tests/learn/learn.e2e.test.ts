@@ -7,7 +7,11 @@ import { isRunning } from '../../packages/learn/src/records.ts';
 import { findBrowser, launchBrowser, openPage } from '../support/browser.ts';
 import { must, ROOT, TestLab } from '../support/lab.ts';
 import { lessonsUnavailable, writeScenario } from '../support/lessons.ts';
+import { BROKEN_OBJECTS, expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { prerequisite, test } from '../support/story.ts';
+
+// Lessons break applications on purpose.
+expectWarnings(FAILING_PODS, BROKEN_OBJECTS, /"msg":"plugin\/errors: /);
 
 const WAIT_MS = 120_000;
 const browserPath = findBrowser();

@@ -8,6 +8,15 @@ import { shellQuote } from '../../packages/cli/src/core/shell-quote.ts';
 import { COURSE, needsSystemd, testLesson } from '../support/course.ts';
 import { must, ROOT, TestLab } from '../support/lab.ts';
 import { lessonsUnavailable, writeScenario } from '../support/lessons.ts';
+import { BROKEN_OBJECTS, expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
+
+// Lessons break applications and the control plane on purpose.
+expectWarnings(
+  FAILING_PODS,
+  BROKEN_OBJECTS,
+  /"msg":"plugin\/errors: /,
+  /connection refused|no backend is reachable/,
+);
 
 suite('the course', { skip: await lessonsUnavailable() }, () => {
   const lab = new TestLab('course');

@@ -6,7 +6,11 @@ import { after, suite, test } from 'node:test';
 import { getCondition, isPodTerminal, lacksCniPlugin, type Node, type Pod } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
 import { TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+
+// Pods cannot start without a CNI plugin, and one fails its probe on purpose.
+expectWarnings(FAILING_PODS);
 
 const busybox = findBusybox();
 const WAIT_MS = 120_000;

@@ -6,7 +6,11 @@ import { getCondition, type Node, type Pod } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
 import { writeDebianImage } from '../support/debian-image.ts';
 import { TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+
+// Pods cannot start until a CNI plugin is installed.
+expectWarnings(FAILING_PODS);
 
 const busybox = findBusybox();
 const PLUGIN_IMAGE = 'kubelab-test/cni:1';

@@ -11,6 +11,10 @@ import { type Random, seededRandom } from '@kubelab/component-base';
 import { eventually, freePort } from '@kubelab/component-base/testing';
 import { type Answer, decode, encode, type OptAnswer, RECURSION_DESIRED } from 'dns-packet';
 import { ROOT, TestLab } from '../support/lab.ts';
+import { expectWarnings } from '../support/logged-errors.ts';
+
+// Some generated queries fail on purpose.
+expectWarnings(/"msg":"plugin\/errors: /);
 
 const COREDNS = process.env['KUBELAB_TEST_COREDNS'] ?? join(ROOT, '.cache/coredns/bin/coredns');
 const SEED = Number(process.env['KUBELAB_TEST_SEED'] ?? 1);

@@ -9,7 +9,11 @@ import { eventually } from '@kubelab/component-base/testing';
 import { tryNode } from '@kubelab/lab/netns';
 import { bundleMembers } from '@kubelab/lab/processes';
 import { execute, must, ownName, ROOT, TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { findBusybox } from '../support/test-image.ts';
+
+// One pod lacks the credentials for its image.
+expectWarnings(FAILING_PODS);
 
 const PROGRAMS = join(ROOT, '.cache/containerd/bin');
 const env = { PATH: `${PROGRAMS}:${process.env.PATH}` };

@@ -4,7 +4,11 @@ import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+
+// Some containers exit on purpose, and one pod may be unable to start.
+expectWarnings(FAILING_PODS);
 
 /** Tests the features that a node provides to its pods, using kubectl and nodes that run containerd. */
 const kubectls = installedKubectls(['1.33']);

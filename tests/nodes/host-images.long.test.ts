@@ -7,7 +7,11 @@ import { removeTree } from '@kubelab/component-base/remove-tree';
 import { tryNode } from '@kubelab/lab/netns';
 import { bundleMembers } from '@kubelab/lab/processes';
 import { execute, must, ROOT } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { findBusybox } from '../support/test-image.ts';
+
+// Some pods use images that cannot be pulled.
+expectWarnings(FAILING_PODS);
 
 const DOCKER = join(ROOT, '.cache/newer-docker/usr');
 const machine = await tryNode();

@@ -4,8 +4,12 @@ import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import type { Pod } from '../support/objects.ts';
 import { findBusybox, pushTestImage, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+
+// The tests kill the container runtime, and some containers exit on purpose.
+expectWarnings(FAILING_PODS, /containerd\.sock|docker\.sock/);
 
 /** Kills a node's processes while they are busy. Afterwards there must be no duplicates and no leftovers. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);

@@ -5,7 +5,11 @@ import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+
+// Some containers exit on purpose, and one kubelet waits for its Node object.
+expectWarnings(FAILING_PODS, /Unable to register node/);
 
 /** Tests the node and pod features that tutorials use, with every installed kubectl, in a lab created from a configuration file. */
 const kubectls = installedKubectls(['1.20', '1.27', '1.33']);

@@ -5,7 +5,11 @@ import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { installedKubectls, ROOT, TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+
+// A pod has a volume that the node cannot mount.
+expectWarnings(FAILING_PODS);
 
 /** Tests block volumes, disk images and CSI volumes, on both drivers that run containers. */
 const kubectl = [...installedKubectls(['1.33', '1.32', '1.31', '1.30']).values()][0];

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, type TestContext, test } from 'node:test';
 import { loadKubeconfig } from '@kubelab/client';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { Cluster } from './cluster.ts';
 import { compare, type Verdict } from './compare.ts';
 import { factsOf } from './facts.ts';
@@ -16,6 +17,9 @@ import { referenceRun } from './reference.ts';
 import { run } from './run.ts';
 import { generate, type Scenario } from './scenario.ts';
 import { TestLab } from '../support/lab.ts';
+
+// Many generated pods fail on purpose.
+expectWarnings(FAILING_PODS);
 
 const {
   KUBELAB_TEST_KUBECONFIG = '',

@@ -9,6 +9,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { type PathRequest, renderPath, type RequestPath } from '@kubelab/inspect/path';
 import type { Read } from '@kubelab/inspect/why';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
+import { expectWarnings } from '../support/logged-errors.ts';
 import {
   balancerIp,
   gateway,
@@ -29,6 +30,9 @@ import { installedKubectls, TestLab } from '../support/lab.ts';
 import { findBusybox, writeTestImage } from '../support/test-image.ts';
 import { Asker } from '../why/asker.ts';
 import { merge, object, workload } from '../why/objects.ts';
+
+// Many generated requests fail on purpose.
+expectWarnings(/"msg":"plugin\/errors: /, /backend request failed/);
 
 const { SEED = '1', REQUESTS = '500', UP_FLAGS = '' } = process.env;
 const REQUESTS_PER_ROUND = 50;

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { keepForFailure } from './kept-logs.ts';
-import { searchLabLogs } from './logged-errors.ts';
+import { noteRestart, searchLabLogs } from './logged-errors.ts';
 
 export const ROOT = resolve(import.meta.dirname, '../..');
 
@@ -74,6 +74,7 @@ export class TestLab {
   /** Runs `kubelab <words> --name <this lab>`. */
   async kubelab(words: readonly string[], options: RunOptions = {}): Promise<Outcome> {
     if (words[0] === 'down') await Promise.all([keepForFailure(this), searchLabLogs(this.folder)]);
+    if (words[0] === 'up') noteRestart(this.folder);
     const separator = words.indexOf('--');
     const own =
       separator < 0

@@ -11,7 +11,11 @@ import {
   scan,
 } from '@kubelab/inspect/why';
 import { installedKubectls, TestLab } from '../support/lab.ts';
+import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { Asker } from './asker.ts';
+
+// Some applications crash because their requests are forbidden.
+expectWarnings(FAILING_PODS);
 
 const apiVersion = 'rbac.authorization.k8s.io/v1';
 const metadata = { name: 'reader' };

@@ -9,11 +9,15 @@ import { errorMessage, must } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { renderScan, type Scan, scan } from '@kubelab/inspect/why';
 import { installedKubectls, TestLab } from '../support/lab.ts';
+import { BROKEN_OBJECTS, expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { findBusybox, writeTestImage } from '../support/test-image.ts';
 import { Asker } from './asker.ts';
 import { object } from './objects.ts';
 import { REGISTRY_POD, SCRIPTS, sh, tier, variables } from './shop.ts';
 import { CLUSTER_FAULTS, type Fault, FAULTS, FURTHER_FAULTS } from './shop-faults.ts';
+
+// The tests break applications on purpose.
+expectWarnings(FAILING_PODS, BROKEN_OBJECTS, /"msg":"plugin\/errors: /);
 
 const WAIT_MS = 180_000;
 const busybox = findBusybox();

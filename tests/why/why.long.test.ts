@@ -8,12 +8,21 @@ import { must } from '@kubelab/component-base';
 import { diagnose, gather, type Read } from '@kubelab/inspect/why';
 import { findBrowser, launchBrowser, openPage } from '../support/browser.ts';
 import { installedKubectls, TestLab } from '../support/lab.ts';
+import { BROKEN_OBJECTS, expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { findBusybox, writeTestImage } from '../support/test-image.ts';
 import { Asker, type Case, SUGGESTED } from './asker.ts';
 import { CASES, CLUSTER_CASES, failingConversion } from './cases.ts';
 import { checkArguments, checkWhy } from './command.ts';
 import { GATEWAY_CASES, SHARED_OBJECTS } from './gateway-cases.ts';
 import { pod, podSpec, recreate, service, workload } from './objects.ts';
+
+// The tests break objects and API extensions on purpose.
+expectWarnings(
+  FAILING_PODS,
+  BROKEN_OBJECTS,
+  /"msg":"plugin\/errors: /,
+  /webhook|APIService|"component":"controller-manager".*list and watch/,
+);
 
 /** Causes real problems, runs `kubelab why`, applies the suggested next step, and checks that the step fixes the problem. */
 const withoutKubectl = installedKubectls([]).size === 0 && 'no kubectl is installed';

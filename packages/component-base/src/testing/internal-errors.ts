@@ -16,7 +16,10 @@ if (inherited === undefined) {
   process.once('exit', () => {
     const lines = new Set(takeInternalErrors(/./));
     if (lines.size === 0) return;
-    writeSync(2, `Components reported internal errors:\n${[...lines].join('\n').replaceAll('\\n', '\n')}\n`);
+    writeSync(
+      2,
+      `Components kept repeating warnings or reported internal errors:\n${[...lines].join('\n').replaceAll('\\n', '\n')}\n`,
+    );
     process.exitCode = 1;
   });
 }
