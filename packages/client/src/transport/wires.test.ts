@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
 import { after, describe, test } from 'node:test';
 import { ConfigMap, errors, isStatus } from '@kubelab/api';
 import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
@@ -279,7 +280,7 @@ for (const [name, open] of [
 
       for (const token of ['token-1', 'token-2']) {
         await eventually('the previous watch is closed', () => wire.watchCount() === 0);
-        const rejected = assert.rejects(Array.fromAsync(rotating.watch(ConfigMap)), /Unauthorized/);
+        const rejected = assert.rejects(Readable.from(rotating.watch(ConfigMap)).toArray(), /Unauthorized/);
         await eventually('the watch is open', () => wire.watchCount() === 1);
         assert.equal(last()?.authorization, `Bearer ${token}`);
         wire.send('ERROR', { ...errors.unauthorized().status });
@@ -417,10 +418,10 @@ test('a gRPC stream with an old token carries its watches to their end, and is t
     await wire.stop();
   });
 
-  const older = Array.fromAsync(client.watch(ConfigMap));
+  const older = Readable.from(client.watch(ConfigMap)).toArray();
   await eventually('the first watch is open', () => wire.watchCount() === 1);
   token = 'new';
-  const newer = Array.fromAsync(client.watch(ConfigMap));
+  const newer = Readable.from(client.watch(ConfigMap)).toArray();
   await eventually('both watches are open', () => wire.watchCount() === 2);
   assert.equal(wire.streamCount(), 2);
 
