@@ -17,7 +17,7 @@ import { ensurePki } from '../folder/pki.ts';
 import { ImageStore } from '../images/store.ts';
 import { run } from '../run.ts';
 import { testPlan } from '../testing/plans.ts';
-import { placeManifest } from './docker/static-pods.ts';
+import { addMountPoints, placeManifest } from './docker/static-pods.ts';
 import { podFiles } from './pod-files.ts';
 import { moveManifestAway, nodeConfigFolder, placePodFiles, withoutManifests } from './static-pods.ts';
 
@@ -64,6 +64,25 @@ for (const [plan, file] of [
     await writeFile(path(file), "the user's backup");
     assert.deepEqual([await start('newest lab'), await read(file)], ['newest lab', "the user's backup"]);
   });
+
+test('mount points below /etc/kubernetes are created in advance, without changing a file or following a link', async (t) => {
+  const { lab, path, read, startAll } = await labOf(t, KUBEADM);
+  await ensurePki(lab);
+  await startAll();
+  const manifest = await read('manifests/etcd.yaml');
+  await symlink(lab.folder.path, path('link'));
+  const mount = (hostPath: string, containerPath: string) => ({ hostPath, containerPath, readOnly: true });
+  const files = ['audit/policy.yaml', 'manifests/etcd.yaml', 'link/escaped', '../outside'];
+  const mounts = [
+    ...files.map((file) => mount(import.meta.filename, `/etc/kubernetes/${file}`)),
+    mount(import.meta.dirname, '/etc/kubernetes/policies/'),
+  ];
+
+  await addMountPoints(lab, { ...member('node-1'), node: { mounts } });
+  assert.deepEqual([await read('audit/policy.yaml'), await read('manifests/etcd.yaml')], ['', manifest]);
+  assert.deepEqual(await readdir(path('policies')), []);
+  assert.deepEqual([existsSync(path('link/escaped')), existsSync(path('../outside'))], [false, false]);
+});
 
 test('a lab from an earlier version keeps its JSON manifests and their commands', async (t) => {
   const { path, read, startAll } = await labOf(t, EARLIER);

@@ -166,6 +166,13 @@ export class NodeConfig {
     await this.#moveTo(draft, file);
   }
 
+  /** Creates an empty file or folder, unless something is already there. */
+  async addMountPoint(file: string, isFolder: boolean): Promise<void> {
+    if ((await this.read(file)) !== undefined) return;
+    if (isFolder) await mkdir(await this.#pathOf(file), { recursive: true });
+    else await this.write(file, '', 0o644);
+  }
+
   /** Moves a file. Does nothing if it has already been moved. */
   async move(from: string, to: string): Promise<void> {
     const script = '[ ! -e "$1" ] || { mkdir -p "$3" && mv "$1" "$2"; }';

@@ -1,13 +1,18 @@
 /** Manages the manifests and processes of components that run as static pods inside a node's container. */
+import { stat } from 'node:fs/promises';
+import { posix } from 'node:path';
+import { expecting } from '@kubelab/component-base/errors';
 import { failingWith } from '../../run.ts';
-import { componentOf } from '../../core/control-plane-pods.ts';
+import { componentOf, hostedBy } from '../../core/control-plane-pods.ts';
+import { hostPathOf, isWithin } from '../../core/mounts.ts';
 import type { MemberKind, MemberPlan } from '../../core/plan.ts';
 import type { DriverLab, StartOptions } from '../driver.ts';
 import { podFiles } from '../pod-files.ts';
-import { placePodFiles, SYSTEM_FOLDERS } from '../static-pods.ts';
+import { NodeConfig, placePodFiles, SYSTEM_FOLDERS } from '../static-pods.ts';
 import { HOSTED_PATHS } from './containers.ts';
 import { docker, NOT_RUNNING } from './engine.ts';
 import { IMAGE_PROGRAM } from './image.ts';
+import { NODE_MANIFESTS } from './kept-folders.ts';
 
 export async function placeManifest(
   lab: DriverLab,
@@ -22,6 +27,27 @@ export async function placeManifest(
     command: (words) => ['/bin/sh', IMAGE_PROGRAM.start, ...words],
   });
   await placePodFiles(lab, member, files, options);
+}
+
+/**
+ * Creates the mount points of a control-plane node's mounts below `/etc/kubernetes`. That folder is itself
+ * mounted from the host, and Docker Desktop for Mac cannot mount a file into such a folder if the mount point
+ * is missing.
+ */
+export async function addMountPoints(lab: DriverLab, node: MemberPlan): Promise<void> {
+  const [hosted] = hostedBy(lab.plan, node.name);
+  if (hosted === undefined) return;
+
+  const config = new NodeConfig(lab, hosted, undefined);
+  for (const mount of node.node?.mounts ?? []) {
+    if (!isWithin(mount.containerPath, NODE_MANIFESTS)) continue;
+    const source = await stat(hostPathOf(mount, lab.folder.path)).catch(expecting('ENOENT', 'EACCES'));
+    if (source === undefined) continue;
+    // Only the engine can create a mount point in a folder that belongs to root.
+    await config
+      .addMountPoint(posix.relative(NODE_MANIFESTS, mount.containerPath), source.isDirectory())
+      .catch(expecting('EACCES'));
+  }
 }
 
 export interface HostedProcess {
