@@ -9,6 +9,7 @@ import { type MemberPaths, memberCommand } from '../../core/member-command.ts';
 import { holdsPodLogs, hostPathOf, type NodeMount } from '../../core/mounts.ts';
 import { type LabPlan, type MemberPlan, machineName } from '../../core/plan.ts';
 import type { MemberState } from '../driver.ts';
+import { KEPT_FOLDERS, keptFolders, keptVolumeName, NODE_MANIFESTS } from './kept-folders.ts';
 import { LABELS } from './objects.ts';
 import { sharedCommand, sharingWith } from './shared-container.ts';
 
@@ -25,7 +26,6 @@ export const HOSTED_PATHS = {
   /** The data folder of the etcd member. */
   data: '/var/lib/etcd',
 } as const;
-const NODE_MANIFESTS = '/etc/kubernetes';
 
 /** The command of a node's container: a shell that reaps orphaned processes of the engine and runs the entry point. */
 export const NODE_ENTRY = ['sh', REAPER, 'sh', MEMBER] as const;
@@ -57,6 +57,8 @@ export interface ContainerContext {
   readonly subnet?: string | undefined;
   readonly isPodman?: boolean;
   readonly isRootless?: boolean;
+  /** True if `DNS_OPTION` may keep containers from resolving outside names. */
+  readonly avoidsDnsOption?: boolean;
 }
 
 /** The Docker network that all kind clusters share. Scripts connect their registries and other containers to it. */
@@ -87,6 +89,15 @@ export function memberStateOf(status: string): MemberState {
 
 export function dataVolumeName(plan: LabPlan, member: MemberPlan): string {
   return `kubelab-${machineName(plan)}-${member.name}`;
+}
+
+/** Returns the names of the volumes that only this member uses. */
+export function ownVolumeNames(plan: LabPlan, member: MemberPlan): string[] {
+  const data = dataVolumeName(plan, member);
+  return [
+    data,
+    ...(member.kind === 'node' ? KEPT_FOLDERS.map((folder) => keptVolumeName(data, folder)) : []),
+  ];
 }
 
 export function networkName(plan: LabPlan): string {
@@ -124,6 +135,9 @@ export const WITHOUT_SELINUX_LABEL = 'label=disable';
 /**
  * Docker gives every container this resolver option. Setting it explicitly also stops Docker from forwarding names without a dot, such as
  * that of a stopped member, to the machine's DNS server.
+ *
+ * With any explicit option, older engines look for the machine's loopback resolver inside the container
+ * (moby/moby#44976).
  */
 export const DNS_OPTION = 'ndots:0';
 export const LOG_LIMITS = { 'max-size': '20m', 'max-file': '2' };
@@ -152,7 +166,8 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
     joinsKind ? ['--label', `${LABELS.otherNetwork}=${KIND_NETWORK}`] : [],
     needsSubnet(plan, member) ? ['--env', `${OWN_NETWORK}=${context.subnet ?? ''}`] : [],
     labels.flatMap((label) => ['--label', label]),
-    ['--network', networkName(plan), '--dns-option', DNS_OPTION],
+    ['--network', networkName(plan)],
+    context.avoidsDnsOption === true ? [] : ['--dns-option', DNS_OPTION],
     sharing.flatMap((each) => ['--network-alias', each.name]),
     // The engine restarts a container that exits, unless it was stopped or killed on request.
     ['--restart', 'unless-stopped', '--stop-timeout', '20'],
@@ -184,6 +199,9 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
         ...(plan.cni === 'none' && !hasSystemd ? ['--cgroupns', 'private'] : []),
         ...dataVolume(plan, member, context),
         ...volumeMount(sharedVolumeName(plan), SHARED_VOLUMES, context.labels),
+        ...keptFolders(plan, member).flatMap((folder) =>
+          volumeMount(keptVolumeName(dataVolumeName(plan, member), folder), folder, context.labels),
+        ),
         ...nodeWords(plan, member, context),
         ...hostedWords(plan, member, context),
         ...extras(member, context),

@@ -4,12 +4,12 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
-import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { controlPlaneNodes, hostedBy } from '../../core/control-plane-pods.ts';
 import { describeLab } from '../../core/description.ts';
 import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
+import { takeBriefLock } from '../../folder/locks.ts';
 import { certifyAddresses } from '../../folder/pki.ts';
 import { rotateLogs } from '../../processes/rotate-logs.ts';
 import { run, tryRun } from '../../run.ts';
@@ -36,16 +36,15 @@ import {
   containerName,
   containerPaths,
   containerSpec,
-  dataVolumeName,
   joinsKindNetwork,
   KIND_NETWORK,
   MEMBER,
   memberStateOf,
   needsSubnet,
   networkName,
+  ownVolumeNames,
 } from './containers.ts';
 import { docker, inspectContainers, tryDocker } from './engine.ts';
-import { putEtcdFoldersBack, setEtcdFoldersAside } from './etcd-folders.ts';
 import { ensureImage, removeImages } from './image.ts';
 import { ensureKindNetwork, ipv4SubnetOf } from './kind-network.ts';
 import { prepareEngine, requireSharedFolder } from './lab-engine.ts';
@@ -61,9 +60,16 @@ import {
 } from './objects.ts';
 import { cutContainer, CutMarks, operateContainer, reconnectContainer } from './operations.ts';
 import { engineKind, engineSocket, findEngine, obstacleOf, WAKING_MS } from './probe.ts';
+import {
+  isTransient,
+  NEW_SUFFIX,
+  replaceNode,
+  restoreEtcdArchives,
+  settleReplacements,
+} from './replace-node.ts';
 import { copyIntoVolume, holdContainers, placesInContainers } from './saves.ts';
 import { onlyLinesOf, sharingWith } from './shared-container.ts';
-import { hostedProcesses, killHosted, placeManifest, signalHosted } from './static-pods.ts';
+import { addMountPoints, hostedProcesses, killHosted, placeManifest, signalHosted } from './static-pods.ts';
 
 const COPY_MS = 120_000;
 
@@ -140,12 +146,18 @@ export class DockerDriver implements Driver {
       [context.config(name), host === undefined ? [] : context.manifests(host)].flat(),
     );
     for (const path of [context.images, ...mounted]) await mkdir(path, { recursive: true });
+    for (const node of members) await addMountPoints(lab, node);
+
+    await using _lock = await lockContainers(lab);
     const containers = await containersOf(plan);
     const onePerContainer = new Map(members.map((member) => [containerName(plan, member), member])).values();
     // All members can start at once, because each one waits for the members that it depends on.
-    await Promise.all(
-      onePerContainer.map((member) => startMember(lab, member, context, containers.get(member.name))),
+    const starts = [...onePerContainer].map((member) =>
+      startMember(lab, member, context, containers.get(member.name)),
     );
+    // Hold the lock until every start has ended. The next line reports a failure.
+    await Promise.allSettled(starts);
+    await Promise.all(starts);
   }
 
   async stop(lab: DriverLab, member: MemberPlan): Promise<void> {
@@ -163,9 +175,10 @@ export class DockerDriver implements Driver {
   }
 
   async discard({ plan, folder }: DriverLab, member: MemberPlan): Promise<void> {
+    await using _lock = await lockContainers({ plan, folder });
     const container = (await containersOf(plan)).get(member.name);
     if (container !== undefined) await docker('rm', '--force', '--volumes', container.id);
-    await docker('volume', 'rm', '--force', dataVolumeName(plan, member));
+    await docker('volume', 'rm', '--force', ...ownVolumeNames(plan, member));
     await removeTree(folder.config(member.name));
   }
 
@@ -405,7 +418,10 @@ async function operateMember(
   else if (operation === 'pause' || operation === 'resume') throw new Error(`${name} is not running`);
 }
 
-/** Starts the member's existing container, or creates a new one. The member's data persists in its volume. */
+/**
+ * Starts the member's existing container, or creates a new one. A node keeps its files, and other members
+ * keep their volume.
+ */
 async function startMember(
   { plan, folder }: DriverLab,
   member: MemberPlan,
@@ -414,44 +430,57 @@ async function startMember(
 ): Promise<void> {
   if (container?.state === 'paused') await docker('unpause', container.id);
   if (container !== undefined && container.state !== 'down') return;
+
+  // Replace the container if its image or arguments have changed. Also replace it if it fails to start, which
+  // happens if its network was removed. The new container reports a problem that persists.
   const { hash, words } = containerSpec(plan, member, context);
-  const aside = join(folder.data(member.name), 'etcd-folders');
-  if (container !== undefined) {
-    // Replace the container if its image or arguments have changed. Also replace it if it fails to start, which happens if its network was
-    // removed.
-    const isCurrent = container.spec === hash && !pathExists(aside);
-    // Named volumes survive the replacement, and the new container reports a problem that persists.
-    if (isCurrent && (await tryDocker('start', container.id)) !== undefined) return;
-    if (hostedBy(plan, member.name).some(({ kind }) => kind === 'etcd'))
-      await setEtcdFoldersAside(container.id, aside);
-    await docker('rm', '--force', '--volumes', container.id);
-  }
-  // Never pull: the image is built locally, and an image of the same name in a registry cannot be trusted.
-  const all = ['--pull=never', ...words];
+  if (container?.spec === hash && (await tryDocker('start', container.id)) !== undefined) return;
+
   const name = containerName(plan, member);
-  const [joinsKind, hasEtcdFolders] = [joinsKindNetwork(plan, member), pathExists(aside)];
-  const launch = async (args: readonly string[]) => {
-    if (!joinsKind && !hasEtcdFolders) return docker('run', '--detach', ...args);
-    await docker('create', ...args);
-    // Connect the second network separately, because `docker run` accepts only one before Docker 25.
-    if (joinsKind) await docker('network', 'connect', KIND_NETWORK, name);
-    if (hasEtcdFolders) await putEtcdFoldersBack(name, aside);
-    return docker('start', name);
+  const etcdArchives = join(folder.data(member.name), 'etcd-folders');
+  const create = async (args: readonly string[], as: string) => {
+    // Never pull: the image is built locally, and an image of the same name in a registry cannot be trusted.
+    await docker('create', '--pull=never', ...args.with(args.indexOf('--name') + 1, as));
+    // Connect the second network separately, because `docker create` accepts only one before Docker 25.
+    if (joinsKindNetwork(plan, member)) await docker('network', 'connect', KIND_NETWORK, as);
+    await restoreEtcdArchives(as, etcdArchives);
   };
-  await (member.kind === 'node' ? runNode(name, all, launch) : launch(all));
-  if (hasEtcdFolders) await removeTree(aside);
+  const launch = (args: readonly string[]) => create(args, name).then(() => docker('start', name));
+
+  if (member.kind !== 'node') {
+    if (container !== undefined) await docker('rm', '--force', '--volumes', container.id);
+    await launch(words);
+  } else if (container === undefined) await runNode(name, words, launch);
+  else await runNode(name + NEW_SUFFIX, words, (args) => replaceNode(name, (as) => create(args, as)));
+  await removeTree(etcdArchives);
 }
 
-async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
+/**
+ * Takes the lock under which containers are created and removed, and cleans up after a command that was
+ * killed while it held it.
+ */
+async function lockContainers({ plan, folder }: DriverLab): Promise<AsyncDisposable> {
+  await using stack = new AsyncDisposableStack();
+  stack.use(await takeBriefLock(folder.path, 'changing-containers'));
+  const names = await docker('ps', '--all', '--format={{.Names}}', ...filtersOf(plan));
+  await settleReplacements(names.split('\n'));
+  return stack.move();
+}
+
+function filtersOf(plan: LabPlan): string[] {
   const { compose } = plan;
   const labels =
     compose === undefined
       ? [`${LABELS.lab}=${machineName(plan)}`]
       : [`${COMPOSE_LABELS.project}=${compose.project}`, `${COMPOSE_LABELS.oneOff}=False`];
-  const list = await docker('ps', '--all', '--quiet', ...labels.map((label) => `--filter=label=${label}`));
+  return labels.map((label) => `--filter=label=${label}`);
+}
+
+async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
+  const list = await docker('ps', '--all', '--quiet', ...filtersOf(plan));
   const ids = list.split('\n').filter(Boolean);
   const label = (name: string) => `{{index .Config.Labels "${name}"}}`;
-  const member = label(compose === undefined ? LABELS.member : COMPOSE_LABELS.service);
+  const member = label(plan.compose === undefined ? LABELS.member : COMPOSE_LABELS.service);
   const format = `{{.Id}} {{.State.Status}} {{.State.Pid}} {{.Name}} {{.RestartCount}} ${member} ${label(LABELS.spec)}`;
   const containers = (await inspectContainers(ids, format)).map((line): Container => {
     const [id = '', state = '', pid = '0', name = '', restarts = '0', member = '', spec = ''] =
@@ -468,6 +497,7 @@ async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
   });
   return new Map(
     containers.flatMap((container) => {
+      if (isTransient(container.container ?? '')) return [];
       const sharing = plan.members
         .filter(({ process }) => process === container.member)
         .map(({ name }) => name);

@@ -6,7 +6,7 @@ import { USUAL_SOCKET } from './core/engine.ts';
 import { type LabPlan, membersOf } from '../../core/plan.ts';
 import type { LabFolder } from '../../folder/folder.ts';
 import type { DriverLab } from '../driver.ts';
-import { dataVolumeName, sharedVolumeName, WITHOUT_SELINUX_LABEL } from './containers.ts';
+import { ownVolumeNames, sharedVolumeName, WITHOUT_SELINUX_LABEL } from './containers.ts';
 import { docker } from './engine.ts';
 import { labLabels } from './objects.ts';
 import { engineEndpoint, type EngineKind, useNativePlatform } from './probe.ts';
@@ -51,7 +51,7 @@ async function createVolumes(lab: DriverLab): Promise<void> {
 
 function volumesOf(plan: LabPlan): string[] {
   const withData = [...membersOf(plan, 'etcd'), ...membersOf(plan, 'node')];
-  return [sharedVolumeName(plan), ...withData.map((member) => dataVolumeName(plan, member))];
+  return [sharedVolumeName(plan), ...withData.flatMap((member) => ownVolumeNames(plan, member))];
 }
 
 /** Points the `docker` command at the engine that the lab was created on, even if the user's default has changed. */

@@ -7,6 +7,7 @@ import type { MemberState } from '../../driver.ts';
 import { memberStateOf } from '../containers.ts';
 import { docker, inspectContainers } from '../engine.ts';
 import { COMPOSE_LABELS, LABELS } from '../objects.ts';
+import { isTransient } from '../replace-node.ts';
 import { commandsIn } from '../shared-container.ts';
 
 export interface Container {
@@ -82,15 +83,25 @@ type Inspected = [
   networks: Record<string, { IPAddress?: string; Gateway?: string }> | null,
   command: string[] | null,
   restarts: number,
+  name?: string,
 ];
 
 export async function listContainers({ filter, memberLabel }: OwnContainer): Promise<Container[]> {
   const ids = (await docker('ps', '--all', '--quiet', ...filter)).split('\n').filter(Boolean);
-  const format =
-    '[{{json .Id}},{{json .State}},{{json .Config.Labels}},{{json .NetworkSettings.Networks}},{{json .Config.Cmd}},{{json .RestartCount}}]';
+  const fields = [
+    'Id',
+    'State',
+    'Config.Labels',
+    'NetworkSettings.Networks',
+    'Config.Cmd',
+    'RestartCount',
+    'Name',
+  ];
+  const format = `[${fields.map((field) => `{{json .${field}}}`).join(',')}]`;
   return (await inspectContainers(ids, format))
-    .map((line) => {
-      const [id, state, labels, networks, command, restarts] = JSON.parse(line) as Inspected;
+    .map((line) => JSON.parse(line) as Inspected)
+    .filter(([, , , , , , name = '']) => !isTransient(name))
+    .map(([id, state, labels, networks, command, restarts]) => {
       const own = Object.entries(networks ?? {}).filter(([name]) => name !== labels[LABELS.otherNetwork]);
       return {
         id,
