@@ -280,6 +280,11 @@ export const kubeletFlags = {
     type: 'string',
     description: 'a folder that all nodes of the lab share, for volumes of the class "shared"',
   },
+  'lost-path-warning': {
+    type: 'string',
+    description:
+      "if the node's root file system is temporary: the end of the Warning event for a pod that can write to it",
+  },
   'plugin-dir': {
     type: 'string',
     default: '/var/lib/kubelet',

@@ -114,7 +114,8 @@ async function setUpSource(
       if (isBlock) await updateLoopSize(prepared);
       return true;
     });
-  return { path: prepared, hostPathType: isMountable ? undefined : type, needsRefresh: canGrow };
+  const nodePath = isMountable ? await options.guard.resolve(local.path) : path;
+  return { path: prepared, nodePath, hostPathType: isMountable ? undefined : type, needsRefresh: canGrow };
 }
 
 /**

@@ -10,6 +10,7 @@ import { BlockDevices } from './block-devices.ts';
 import type { DriverVolumes } from './driver-volumes.ts';
 import { hostPathGuard } from './host-path.ts';
 import { LabVolumes } from './lab-volumes.ts';
+import { lostPathWarner } from './lost-paths.ts';
 import { VolumeManager } from './volume-manager.ts';
 
 interface VolumeDeps extends KubeletContext {
@@ -41,6 +42,7 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     if (!skipsFiles) await mkdir(folder, { recursive: true });
     return folder;
   };
+  const warning = flags['lost-path-warning'];
   return new VolumeManager({
     skipsFiles,
     replaceHostPath: runtime.isHollow ? emptyFolder : undefined,
@@ -54,6 +56,7 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     node: () => deps.nodes.get(deps.nodeName),
     hasOwnMounts,
     guard: hostPathGuard(facts.ownPaths),
+    warnIfLost: warning === undefined ? undefined : lostPathWarner(deps.event, warning),
     sources: { objects, tokens, fields },
     labVolumes: new LabVolumes({ nodeDir: join(rootDir, 'volumes'), sharedDir: flags['shared-volumes-dir'] }),
     // Look up the CSI support lazily, because the kubelet's optional features have not finished loading yet.

@@ -6,6 +6,8 @@ export interface PreparedVolume {
   readonly hasApiFiles?: boolean;
   /** If a user chose the path, the `hostPath` type that it must have whenever a container starts. */
   readonly hostPathType?: string | undefined;
+  /** For a hostPath or local volume, the real path that holds its data on the node. */
+  readonly nodePath?: string;
   /** A supplemental group for the pod's containers. */
   readonly group?: string | undefined;
   /** For a claim, the plugin of its PersistentVolume. */

@@ -23,6 +23,7 @@ import { contains, isDockerLogFolder, setUpHostPath } from './host-path.ts';
 import { unpackImage } from './image-volume.ts';
 import { cleanFolders } from './lab-volumes.ts';
 import { LocalDevices } from './local-devices.ts';
+import type { PathWarner } from './lost-paths.ts';
 import { mountShare, NfsVolumes } from './nfs-volumes.ts';
 import { ownersOf, setFolderMode } from './ownership.ts';
 import { type PayloadSources, volumePayload } from './payloads.ts';
@@ -49,6 +50,8 @@ export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' 
   readonly hasOwnMounts?: boolean;
   /** If true, volume data from the API, such as ConfigMaps, is checked but not written to disk, and containers get no mounts. */
   readonly skipsFiles?: boolean;
+  /** Set if the node's root file system is temporary. */
+  readonly warnIfLost?: PathWarner | undefined;
   /** Opens the contents of an image volume as an archive stream. */
   openImage(pod: PodObject, volume: VolumeSpec): Promise<Readable>;
   /** If the runtime can mount images itself, pulls the volume's image and returns the runtime's name for that image. */
@@ -90,7 +93,11 @@ export class VolumeManager {
   async setUp(pod: PodObject): Promise<VolumePaths> {
     const state = this.#stateOf(pod.metadata.uid);
     const entries = usedVolumes(pod).map(async (volume) => {
-      const { path } = await state.once(volume.name, () => this.#prepare(pod, volume));
+      const { path } = await state.once(volume.name, async () => {
+        const prepared = await this.#prepare(pod, volume);
+        if (prepared.nodePath !== undefined) await this.#options.warnIfLost?.(pod, volume, prepared.nodePath);
+        return prepared;
+      });
       return [volume.name, path] as const;
     });
     return new Map(await Promise.all(entries));
@@ -167,8 +174,10 @@ export class VolumeManager {
       await mkdir(path, { recursive: true });
       return { path };
     }
-    if (volume.hostPath !== undefined)
-      return { path: await setUpHostPath(volume.hostPath, guard), hostPathType: volume.hostPath.type ?? '' };
+    if (volume.hostPath !== undefined) {
+      const path = await setUpHostPath(volume.hostPath, guard);
+      return { path, nodePath: path, hostPathType: volume.hostPath.type ?? '' };
+    }
     const claimName = claimNameOf(pod, volume);
     if (claimName !== undefined) {
       const wasMounted = this.#wasMounted(pod, volume);

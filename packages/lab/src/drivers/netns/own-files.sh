@@ -56,6 +56,7 @@ if overlay $lower_root files/root root && mkdir root/.kubelab-probe 2>/dev/null;
 else
   echo "warning: $data cannot hold an overlay: what is written to the node's own files only lasts until it stops" >&2
   in_memory=yes
+  export KUBELAB_KUBELET_LOST_PATH_WARNING="which is lost when the node stops, because KUBELAB_HOME cannot hold an overlay file system"
   umount root 2>/dev/null
   must umount kept
   must overlay $lower_root files/root root

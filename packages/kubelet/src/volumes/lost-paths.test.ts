@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import type { PodObject } from '../core/types.ts';
+import { lostPathWarner } from './lost-paths.ts';
+
+const MOUNTS = `2 1 8:1 /volumes/a /var/lib/my\\040data rw - ext4 /dev/sda1 rw
+1 0 0:50 / / rw - overlay overlay rw
+3 1 8:1 /volumes/b /mnt rw - ext4 /dev/sda1 rw
+4 1 0:51 / /run rw - tmpfs tmpfs rw
+5 1 0:52 / /etc rw - overlay kubelab-node rw
+6 5 8:1 /kubernetes /etc/kubernetes rw - ext4 /dev/sda1 rw
+`;
+
+async function warnings(path: string, container: object, source: object = {}): Promise<string[]> {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'lost-paths-'));
+  await writeFile(join(folder.path, 'mounts'), MOUNTS);
+  const events: string[] = [];
+  const warn = lostPathWarner(
+    (_pod, ...words) => void events.push(words.join(' ')),
+    'which is lost',
+    join(folder.path, 'mounts'),
+  );
+  await warn({ spec: { containers: [container] } } as unknown as PodObject, { name: 'v', ...source }, path);
+  return events;
+}
+
+const mounts = (mount: object = {}) => ({ volumeMounts: [{ name: 'v', ...mount }] });
+
+test('only paths on the root file system cause a warning', async () => {
+  for (const path of ['/', '/opt/x', '/mnt2', '/etc/app'])
+    assert.deepEqual(await warnings(path, mounts()), [
+      `Warning HostPathNotKept Volume "v" writes to ${path}, which is lost`,
+    ]);
+  for (const path of ['/mnt', '/mnt/data', '/run/x', '/var/lib/my data/x', '/etc/kubernetes/x'])
+    assert.deepEqual(await warnings(path, mounts()), [], path);
+});
+
+test('only a volume that a container can write to causes a warning', async () => {
+  assert.deepEqual(await warnings('/opt', mounts({ readOnly: true })), []);
+  assert.deepEqual(await warnings('/opt', mounts({ name: 'other' })), []);
+  assert.deepEqual(await warnings('/opt', mounts(), { persistentVolumeClaim: { readOnly: true } }), []);
+  assert.equal((await warnings('/opt/disk', { volumeDevices: [{ name: 'v' }] })).length, 1);
+});

@@ -1,0 +1,42 @@
+/** Warns about volumes whose data is on a root file system that does not last as long as the node. */
+import { readFile } from 'node:fs/promises';
+import { mountsWithin } from '@kubelab/component-base/remove-tree';
+import type { KubeletContext } from '../context.ts';
+import { podContainers, type PodObject, type VolumeSpec } from '../core/types.ts';
+import { contains } from './host-path.ts';
+
+/** The root file system of a `netns` node consists of several overlays with this source. */
+const NODE_OVERLAY = ' - overlay kubelab-node ';
+
+/** `path` is the volume's real path on the node. */
+export type PathWarner = (pod: PodObject, volume: VolumeSpec, path: string) => Promise<void>;
+
+export function lostPathWarner(
+  event: KubeletContext['event'],
+  explanation: string,
+  mountTable = '/proc/self/mountinfo',
+): PathWarner {
+  return async (pod, volume, path) => {
+    if (!isWritable(pod, volume) || !isOnRoot(await readFile(mountTable, 'utf8'), path)) return;
+    event(pod, 'Warning', 'HostPathNotKept', `Volume "${volume.name}" writes to ${path}, ${explanation}`);
+  };
+}
+
+function isWritable(pod: PodObject, { name, persistentVolumeClaim }: VolumeSpec): boolean {
+  if (persistentVolumeClaim?.readOnly === true) return false;
+  return podContainers(pod).some(
+    ({ spec: { volumeMounts = [], volumeDevices = [] } }) =>
+      volumeMounts.some((mount) => mount.name === name && mount.readOnly !== true) ||
+      volumeDevices.some((device) => device.name === name),
+  );
+}
+
+/** Reports whether the innermost mount that contains the path is part of the root file system. */
+function isOnRoot(mountInfo: string, path: string): boolean {
+  let innermost = { point: '/', line: '' };
+  for (const line of mountInfo.split('\n')) {
+    const [point] = mountsWithin(line, '');
+    if (point && contains(point, path) && contains(innermost.point, point)) innermost = { point, line };
+  }
+  return innermost.point === '/' || innermost.line.includes(NODE_OVERLAY);
+}
