@@ -169,8 +169,6 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: apiserver-1
-    dns_opt:
-      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -223,8 +221,6 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: apiserver-2
-    dns_opt:
-      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -345,8 +341,6 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: node-1
-    dns_opt:
-      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -373,6 +367,7 @@ services:
       https_proxy: null
       NO_PROXY: null
       no_proxy: null
+      KUBELAB_KUBELET_LOST_PATH_WARNING: which is lost when Compose replaces the node. Use a folder below /data, /mnt or /var
     command:
       - node
       - --name=node-1
@@ -414,12 +409,19 @@ services:
       - ./lab/members/node-1:/etc/kubelab:ro
       - node-1:/var/lib/kubelab
       - shared:/var/lib/shared-volumes
+      - node-1_data:/data
+      - node-1_etc_kubernetes:/etc/kubernetes
+      - node-1_home:/home
+      - node-1_mnt:/mnt
+      - node-1_opt_local-path-provisioner:/opt/local-path-provisioner
+      - node-1_root:/root
+      - node-1_srv:/srv
+      - node-1_tmp:/tmp
+      - node-1_var:/var
   node-2:
     image: kubelab:latest
     pull_policy: never
     hostname: node-2
-    dns_opt:
-      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -446,6 +448,7 @@ services:
       https_proxy: null
       NO_PROXY: null
       no_proxy: null
+      KUBELAB_KUBELET_LOST_PATH_WARNING: which is lost when Compose replaces the node. Use a folder below /data, /mnt or /var
     command:
       - node
       - --name=node-2
@@ -487,12 +490,19 @@ services:
       - ./lab/members/node-2:/etc/kubelab:ro
       - node-2:/var/lib/kubelab
       - shared:/var/lib/shared-volumes
+      - node-2_data:/data
+      - node-2_etc_kubernetes:/etc/kubernetes
+      - node-2_home:/home
+      - node-2_mnt:/mnt
+      - node-2_opt_local-path-provisioner:/opt/local-path-provisioner
+      - node-2_root:/root
+      - node-2_srv:/srv
+      - node-2_tmp:/tmp
+      - node-2_var:/var
   node-3:
     image: kubelab:latest
     pull_policy: never
     hostname: node-3
-    dns_opt:
-      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -519,6 +529,7 @@ services:
       https_proxy: null
       NO_PROXY: null
       no_proxy: null
+      KUBELAB_KUBELET_LOST_PATH_WARNING: which is lost when Compose replaces the node. Use a folder below /data, /mnt or /var
     command:
       - node
       - --name=node-3
@@ -560,6 +571,15 @@ services:
       - ./lab/members/node-3:/etc/kubelab:ro
       - node-3:/var/lib/kubelab
       - shared:/var/lib/shared-volumes
+      - node-3_data:/data
+      - node-3_etc_kubernetes:/etc/kubernetes
+      - node-3_home:/home
+      - node-3_mnt:/mnt
+      - node-3_opt_local-path-provisioner:/opt/local-path-provisioner
+      - node-3_root:/root
+      - node-3_srv:/srv
+      - node-3_tmp:/tmp
+      - node-3_var:/var
   controller-manager-1:
     image: kubelab:latest
     pull_policy: never
@@ -756,8 +776,6 @@ services:
     pull_policy: never
     profiles:
       - tools
-    dns_opt:
-      - ndots:0
     entrypoint:
       - kubectl
       - --server=https://lb-1:6443
@@ -774,6 +792,33 @@ volumes:
   etcd-2: {}
   etcd-3: {}
   node-1: {}
+  node-1_data: {}
+  node-1_etc_kubernetes: {}
+  node-1_home: {}
+  node-1_mnt: {}
+  node-1_opt_local-path-provisioner: {}
+  node-1_root: {}
+  node-1_srv: {}
+  node-1_tmp: {}
+  node-1_var: {}
   node-2: {}
+  node-2_data: {}
+  node-2_etc_kubernetes: {}
+  node-2_home: {}
+  node-2_mnt: {}
+  node-2_opt_local-path-provisioner: {}
+  node-2_root: {}
+  node-2_srv: {}
+  node-2_tmp: {}
+  node-2_var: {}
   node-3: {}
+  node-3_data: {}
+  node-3_etc_kubernetes: {}
+  node-3_home: {}
+  node-3_mnt: {}
+  node-3_opt_local-path-provisioner: {}
+  node-3_root: {}
+  node-3_srv: {}
+  node-3_tmp: {}
+  node-3_var: {}
   shared: {}

@@ -16,6 +16,7 @@ import {
 } from '../drivers/docker/containers.ts';
 import { ANY_ENGINE } from '../drivers/docker/core/engine.ts';
 import { PUBLIC_BASE } from '../drivers/docker/image.ts';
+import { KEPT_FOLDERS, keptVolumeName } from '../drivers/docker/kept-folders.ts';
 import { MTU_OPTION } from '../drivers/docker/network.ts';
 import {
   API_PORT_VARIABLE,
@@ -36,6 +37,10 @@ const ENGINE_SOCKET = `\${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.s
  */
 const OPTIONAL_CAPABILITIES = POD_CAPABILITIES.map((name) => `\${KUBELAB_CAP_${name}:-${name}}`);
 
+/** Completes the kubelet's Warning event for a pod that can write to a folder without a volume. */
+const LOST_PATH_WARNING =
+  'which is lost when Compose replaces the node. Use a folder below /data, /mnt or /var';
+
 type Service = Readonly<Record<string, unknown>>;
 
 /**
@@ -46,7 +51,8 @@ export function composeFile(): Readonly<Record<string, unknown>> {
   const members = Object.fromEntries(plan.members.map((member) => [member.name, serviceOf(plan, member)]));
   const volumes = plan.members
     .filter(({ kind }) => kind === 'etcd' || kind === 'node')
-    .map(({ name }) => [name, {}] as const);
+    .flatMap(({ kind, name }) => [name, ...(kind === 'node' ? keptVolumes(name).keys() : [])])
+    .map((name) => [name, {}] as const);
   return {
     services: { init: initService(), ...members, kubectl: kubectlService(plan) },
     volumes: { ...Object.fromEntries(volumes), shared: {} },
@@ -76,6 +82,14 @@ export function composeOverlay(family: 'dual' | 'ipv6'): Readonly<Record<string,
 /** Lowers the MTU of the lab's network. It is a separate file, because Compose rejects an existing network whose options differ. */
 export function composeMtuOverlay(): Readonly<Record<string, unknown>> {
   return { networks: { default: { driver_opts: { [MTU_OPTION]: `\${KUBELAB_MTU:-1280}` } } } };
+}
+
+/**
+ * Maps the names of a node's volumes to their folders. Compose replaces containers on its own, so only
+ * volumes can keep a node's files.
+ */
+function keptVolumes(node: string): Map<string, string> {
+  return new Map(KEPT_FOLDERS.map((folder) => [keptVolumeName(node, folder), folder]));
 }
 
 function initService() {
@@ -109,7 +123,6 @@ function kubectlService(plan: LabPlan): Service {
     image: IMAGE,
     pull_policy: 'never',
     profiles: ['tools'],
-    dns_opt: [DNS_OPTION],
     entrypoint: ['kubectl', ...servers],
     // Compose passes the host's HTTP proxy settings to containers, but requests to the lab must bypass the proxy.
     environment: { KUBECONFIG: '/project/lab/kubeconfig', NO_PROXY: membersOf(plan, 'lb')[0]?.name },
@@ -149,7 +162,9 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
     // Never pull the image: the `init` service builds it, and it is not in any registry.
     pull_policy: 'never',
     hostname: member.name,
-    dns_opt: [DNS_OPTION],
+    // Nodes and API servers look up outside names, which the option can break. Compose cannot check the
+    // engine's version.
+    ...(member.kind === 'node' || member.kind === 'apiserver' ? {} : { dns_opt: [DNS_OPTION] }),
     restart: 'unless-stopped',
     security_opt: [WITHOUT_SELINUX_LABEL],
     stop_grace_period: '20s',
@@ -179,7 +194,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
       return {
         ...common,
         entrypoint: [...NODE_ENTRY],
-        environment: fromShell(PROXY_VARIABLES),
+        environment: { ...fromShell(PROXY_VARIABLES), KUBELAB_KUBELET_LOST_PATH_WARNING: LOST_PATH_WARNING },
         command,
         cap_add: [...NODE_PRIVILEGES.capabilities, ...OPTIONAL_CAPABILITIES],
         security_opt: [...common.security_opt, ...NODE_PRIVILEGES.securityOptions],
@@ -188,7 +203,12 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
         cpu_quota: cpuQuotaUs,
         mem_limit: memoryBytes,
         tmpfs: ['/run:mode=755,exec'],
-        volumes: [config, `${member.name}:${CONTAINER_PATHS.data}`, `shared:${SHARED_VOLUMES}`],
+        volumes: [
+          config,
+          `${member.name}:${CONTAINER_PATHS.data}`,
+          `shared:${SHARED_VOLUMES}`,
+          ...[...keptVolumes(member.name)].map((pair) => pair.join(':')),
+        ],
       };
     }
     default:

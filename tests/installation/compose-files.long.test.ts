@@ -1,0 +1,102 @@
+/**
+ * Follows the manual's upgrade step for a Compose lab of version 0.5.0, and then has Compose replace the
+ * nodes again.
+ */
+import assert from 'node:assert/strict';
+import { mkdtempSync } from 'node:fs';
+import { copyFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { eventually, freePort } from '@kubelab/component-base/testing';
+import { reserveEngine, startEngine } from '../support/engine.ts';
+import { execute, must, ownName, ROOT } from '../support/lab.ts';
+import { findBusybox, writeTestImage } from '../support/test-image.ts';
+import { object, podSpec } from '../why/objects.ts';
+import { commitMissing, extractCommit, WITHOUT_KEPT_FOLDERS } from './check-out.ts';
+import { fillNode, type LabTools } from './node-files.ts';
+
+const busybox = findBusybox();
+const skip =
+  (busybox === undefined && 'no static busybox is installed') ||
+  (await commitMissing(WITHOUT_KEPT_FOLDERS)) ||
+  (await reserveEngine());
+
+suite("a node's files with Compose", { skip, timeout: 3_600_000 }, () => {
+  const folder = mkdtempSync(join(tmpdir(), 'kubelab-compose-files-'));
+  const env: Record<string, string> = { KUBELAB_HOME: join(folder, 'home') };
+  const COMPOSE = ['docker', 'compose', '-p', ownName('kubelabfiles')];
+  let stopEngine = () => Promise.resolve();
+  let checkFiles = (): Promise<void> => assert.fail('the lab was not filled');
+
+  const attempt = (words: readonly string[], input = '') =>
+    execute('env', [`--chdir=${folder}`, ...words], { env, input, timeoutMs: 1_200_000 });
+  const run = async (words: readonly string[], input = '') =>
+    must(words.join(' '), await attempt(words, input));
+  const tools: LabTools = {
+    kubelab: (words) => run([join(ROOT, 'kubelab'), ...words]),
+    kubectl: (words, input) => run(['kubectl', '--kubeconfig=lab/kubeconfig', ...words], input),
+  };
+  const keepFiles = ['sh', join(ROOT, 'scripts/keep-compose-files.sh'), ...COMPOSE];
+
+  before(async () => {
+    stopEngine = await startEngine();
+    env.DOCKER_SOCKET = process.env.DOCKER_HOST?.replace('unix://', '') ?? '/var/run/docker.sock';
+    for (const name of ['PORT', 'DASHBOARD_PORT', 'WEB_PORT', 'WEB_TLS_PORT', 'REGISTRY_PORT'])
+      env[`KUBELAB_${name}`] = String(await freePort());
+
+    await extractCommit(WITHOUT_KEPT_FOLDERS, folder);
+    await run(['npm', 'run', 'images']);
+    await run([...COMPOSE, 'up', '--detach']);
+    await tools.kubelab(['start']);
+    await writeTestImage(join(folder, 'web.tar'), busybox ?? '');
+    await tools.kubelab(['load', 'web.tar']);
+    checkFiles = await fillNode(tools, join(ROOT, 'NOTICE'), { isCompose: true });
+    await tools.kubelab(['shell', 'node-2', '--', 'mkdir', '-p', '/opt/mine/inner']);
+  });
+  after(async () => {
+    await attempt([...COMPOSE, 'down', '--volumes']);
+    await stopEngine();
+    await rm(folder, { recursive: true, force: true });
+  });
+
+  test('the upgrade step copies the files into volumes, and lists those that it cannot keep', async () => {
+    assert.match((await attempt(keepFiles)).stderr, /update your clone first/);
+    await copyFile(join(ROOT, 'docker-compose.yml'), join(folder, 'docker-compose.yml'));
+    assert.deepEqual((await run(keepFiles)).match(/^.*: not kept: .*$/gm), ['node-2: not kept: /opt/mine']);
+
+    await run([process.execPath, join(ROOT, 'images/build.ts')]);
+    await run([...COMPOSE, 'up', '--detach']);
+    await checkFiles();
+  });
+
+  test('they outlast a repeated upgrade step, and "docker compose down"', async () => {
+    assert.match(await run(keepFiles), /node-1 already has its volumes/);
+    await run([...COMPOSE, 'down']);
+    await run([...COMPOSE, 'up', '--detach']);
+    await checkFiles();
+  });
+
+  test('only a volume that can write to a path that is not kept gets a Warning event', async () => {
+    const volumes = ['lost', 'read'].map((name) => ({ name, hostPath: { path: `/opt/${name}` } }));
+    const volumeMounts = volumes.map(({ name }) => ({
+      name,
+      mountPath: `/${name}`,
+      readOnly: name === 'read',
+    }));
+    const writer = object('v1', 'Pod', 'writer', { spec: podSpec({ volumeMounts }, { volumes }) });
+    await tools.kubectl(['create', '-f-'], JSON.stringify(writer));
+    await tools.kubectl(['wait', 'pod/writer', '--for=condition=Ready', '--timeout=120s']);
+
+    const list = ['get', 'events', '--field-selector=reason=HostPathNotKept,type=Warning'];
+    const messages = await eventually(
+      'the event is recorded',
+      async () => (await tools.kubectl([...list, '-o=jsonpath={.items[*].message}'])) || undefined,
+      30_000,
+    );
+    assert.equal(
+      messages,
+      'Volume "lost" writes to /opt/lost, which is lost when Compose replaces the node. Use a folder below /data, /mnt or /var',
+    );
+  });
+});
