@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { release } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
-import { harmless } from '@kubelab/component-base/errors';
+import { harmless, ifMissing } from '@kubelab/component-base/errors';
 import { docker } from './engine.ts';
 import {
   ANY_ENGINE,
@@ -89,12 +89,20 @@ function otherSockets(): string[] {
   return [...(folder ? [`${folder}/docker.sock`, `${folder}/podman/podman.sock`] : []), PODMAN_SOCKET];
 }
 
+/**
+ * Every release from this major version of Docker on reaches a loopback resolver even if the container has
+ * DNS options.
+ */
+const DNS_OPTIONS_FIXED = 24;
+
 /** The properties of the engine that determine how a lab's containers are created. */
 export interface EngineKind {
   readonly isPodman: boolean;
   readonly isRootless: boolean;
   /** True if the engine shares neither this machine's files nor its loopback interface. */
   readonly isInVm: boolean;
+  /** True if a DNS option may keep containers from reaching the resolver of the engine's machine. */
+  readonly avoidsDnsOption: boolean;
 }
 
 export async function engineKind(): Promise<EngineKind> {
@@ -107,7 +115,18 @@ export async function engineKind(): Promise<EngineKind> {
     isPodman: isRunning && engine.isPodman === true,
     isRootless: isRunning && engine.mode === 'rootless',
     isInVm: isRunning && !engine.isHere,
+    avoidsDnsOption:
+      isRunning &&
+      engine.isPodman !== true &&
+      Number.parseInt(engine.version, 10) < DNS_OPTIONS_FIXED &&
+      (!engine.isHere || (await mayUseLoopbackResolver())),
   };
+}
+
+/** If kubelab runs in a container, the engine may be outside it and have other resolvers. */
+async function mayUseLoopbackResolver(): Promise<boolean> {
+  const resolvers = (await readFile('/etc/resolv.conf', 'utf8').catch(ifMissing)) ?? '';
+  return existsSync('/.dockerenv') || /^\s*nameserver\s+127\./m.test(resolvers);
 }
 
 async function askEngine(endMs: number): Promise<EngineAnswers> {
