@@ -1,18 +1,23 @@
 /**
- * Tests that today's kubelab opens what each released commit stored. That commit's own code writes the files, in a hollow lab.
- * `upgrade.long.test.ts` covers labs with containers.
+ * Tests that today's kubelab opens what each released commit stored. That commit's own code writes the files,
+ * in a hollow lab, and in labs with containers. `upgrade.long.test.ts` covers an older image.
  */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, suite, test, type TestContext } from 'node:test';
+import { probeNetns } from '@kubelab/lab/netns';
 import { crashtest, create, operator, withoutKubectl } from '../crashtest/support.ts';
+import { reserveEngine, startEngine } from '../support/engine.ts';
 import { execute, must, ROOT, TestLab } from '../support/lab.ts';
 import { namesIn, readRecording } from '../support/recording.ts';
+import { findBusybox, writeTestImage } from '../support/test-image.ts';
 import { claim, podSpec, usesClaim, workload } from '../why/objects.ts';
+import { commitMissing, extractCommit } from './check-out.ts';
+import { fillNode, toolsOf } from './node-files.ts';
 
-type Format = 'lab' | 'backup' | 'save' | 'recording' | 'progress' | 'replay';
+type Format = 'lab' | 'backup' | 'save' | 'recording' | 'progress' | 'replay' | 'containers';
 
 /** The formats that each commit could write. Add the commit of each new release. */
 const RELEASES: Readonly<Record<string, readonly Format[]>> = {
@@ -23,7 +28,8 @@ const RELEASES: Readonly<Record<string, readonly Format[]>> = {
   f6629346: ['lab', 'backup', 'save', 'recording', 'progress', 'replay'],
   '34f4005c': ['lab', 'backup', 'save', 'recording', 'progress', 'replay'],
   f77f4db9: ['lab', 'backup', 'save', 'recording', 'progress', 'replay'],
-  c4084168: ['lab', 'backup', 'save', 'recording', 'progress', 'replay'],
+  c4084168: ['lab', 'backup', 'save', 'recording', 'progress', 'replay', 'containers'],
+  '58443899': ['lab', 'backup', 'save', 'recording', 'progress', 'replay', 'containers'],
 };
 
 const MAIN = 'packages/cli/src/main.ts';
@@ -46,10 +52,9 @@ console.log(JSON.stringify(counts));`;
 async function checkOut(commit: string, folder: string): Promise<string> {
   const checkout = join(folder, 'checkout');
   const shell = async (script: string) =>
-    must(script, await execute('sh', ['-ec', `cd "$0"; ${script}`, checkout, ROOT, commit], SLOW));
-  await mkdir(checkout, { recursive: true });
+    must(script, await execute('sh', ['-ec', `cd "$0"; ${script}`, checkout], SLOW));
+  await extractCommit(commit, checkout);
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  await shell('git -C "$1" archive "$2" | tar -x');
   const { packages } = JSON.parse(await readFile(join(checkout, 'package-lock.json'), 'utf8')) as {
     packages: Record<string, { dev?: true; optional?: true; link?: true }>;
   };
@@ -80,9 +85,60 @@ async function scale(lab: TestLab, replicas: number): Promise<void> {
   ]);
 }
 
+const busybox = findBusybox();
+const withoutBusybox = busybox === undefined && 'no static busybox is installed';
+const UNAVAILABLE = {
+  docker: withoutBusybox || (await reserveEngine()),
+  netns: withoutBusybox || (await probeNetns().then((probe) => !probe.ok && probe.why)),
+};
+
+/**
+ * Has the release create a lab with containers, fills its volumes, and then updates it and changes a setting
+ * with today's code.
+ */
+async function updateContainerLab(t: TestContext, commit: string, driver: string): Promise<void> {
+  const lab = new TestLab('released');
+  const stopEngine = driver === 'docker' ? await startEngine() : undefined;
+  t.after(async () => {
+    await lab.remove();
+    await stopEngine?.();
+  });
+  const [checkout, image] = [join(lab.home, '.release'), join(lab.home, 'web.tar')];
+  const options = { timeoutMs: 1_200_000, env: { KUBELAB_HOME: lab.home } };
+  const released = async (...words: string[]) =>
+    must(words.join(' '), await execute(join(checkout, 'kubelab'), [...words, '--name', lab.name], options));
+
+  await extractCommit(commit, checkout);
+  await released(
+    'up',
+    `--driver=${driver}`,
+    '--nodes=1',
+    '--etcd=1',
+    '--apiservers=1',
+    '--timings=kubernetes',
+  );
+  await writeTestImage(image, busybox ?? '');
+  await released('load', image);
+  const checkFiles = await fillNode(toolsOf(lab), join(ROOT, 'NOTICE'));
+
+  await lab.ok(['stop']);
+  await rm(checkout, { recursive: true });
+  await lab.ok(['start'], options);
+  await checkFiles();
+
+  await lab.ok(['up', '--proxy-mode=iptables'], options);
+  await checkFiles();
+}
+
 for (const [commit, formats] of Object.entries(RELEASES)) {
-  const isMissing = (await execute('git', ['-C', ROOT, 'cat-file', '-e', commit])).code !== 0;
-  const skip = withoutKubectl || (isMissing && `this clone does not have the commit ${commit}`);
+  const skip = withoutKubectl || (await commitMissing(commit));
+
+  for (const [driver, unavailable] of formats.includes('containers') ? Object.entries(UNAVAILABLE) : [])
+    test(
+      `a ${driver} lab of commit ${commit} keeps its files and the data of each kind of volume`,
+      { skip: skip || unavailable, timeout: 3_000_000 },
+      (t) => updateContainerLab(t, commit, driver),
+    );
 
   suite(`what commit ${commit} stored`, { skip, timeout: 1_800_000 }, () => {
     const lab = new TestLab('released');
