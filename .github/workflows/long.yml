@@ -13,9 +13,13 @@ concurrency:
 
 jobs:
   long:
-    name: npm run test:long
+    name: npm run test:long (${{ matrix.shard }}/6)
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5, 6]
     steps:
       - uses: actions/checkout@v6
         with:
@@ -32,7 +36,18 @@ jobs:
           init-shell: none
       - run: ./kubelab version
       # One test prefers Compose 1, which is too old for the runner's Docker.
-      - run: sudo --preserve-env=CI env "PATH=$PATH" COMPOSE='docker compose' npm run test:long
+      # If a file fails, the second run tells whether it is flaky. The job fails in both cases.
+      - run: |
+          long() {
+            sudo --preserve-env=CI env "PATH=$PATH" COMPOSE='docker compose' npm run test:long -- --shard ${{ matrix.shard }}/6 "$@"
+          }
+          long || { long --resume --failed; exit 1; }
+      - uses: actions/upload-artifact@v4
+        if: ${{ always() }}
+        with:
+          name: test-results-${{ matrix.shard }}
+          path: .cache/test-results/long
+          include-hidden-files: true
 
   simulation:
     name: New seeds of the cluster simulation

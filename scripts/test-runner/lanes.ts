@@ -3,7 +3,8 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const ROOT = join(import.meta.dirname, '../..');
-export type Lane = 'unit' | 'smoke' | 'e2e' | 'long' | 'beside' | 'guest';
+export const LANES = ['unit', 'smoke', 'e2e', 'long', 'beside', 'guest'] as const;
+export type Lane = (typeof LANES)[number];
 
 const read = (file: string) => readFileSync(join(ROOT, file), 'utf8');
 
@@ -28,21 +29,26 @@ export function filesOf(lane: Lane, words: readonly string[]): string[] {
     .filter((file) => words.length === 0 || words.some((word) => file.includes(word)));
 }
 
-/** Test files that must run alone, because they measure timing or deliberately load the whole machine. */
-const RUN_ALONE = /\/(flood\.e2e|many-nodes\.long|dashboard\.long)\.test\.ts$/;
-
-export function runsAlone(file: string): boolean {
-  return RUN_ALONE.test(file);
+/**
+ * Returns what a file declares with the line `// needs: engine` or `// needs: machine`. Files that need the
+ * Docker engine take turns. A file that measures time, or loads the CPU on purpose, needs the whole machine.
+ */
+export function needOf(file: string): 'engine' | 'machine' | 'nothing' {
+  const need = /^\/\/ needs: (.*)/m.exec(read(file))?.[1] ?? 'nothing';
+  if (need === 'engine' || need === 'machine' || need === 'nothing') return need;
+  throw new Error(`${file} needs "${need}", but a test file can only need "engine" or "machine"`);
 }
 
-/** Reports whether the test file deliberately keeps one CPU core busy. Only one other job can run alongside such a file. */
-export function occupiesCore(file: string): boolean {
-  return read(file).includes('starvedLabs(');
+export interface Shard {
+  /** Starts at 1. */
+  readonly index: number;
+  readonly count: number;
 }
 
-/** Reports whether a test file reserves the machine's only Docker engine. */
-export function usesEngine(file: string): boolean {
-  return read(file).includes('reserveEngine(');
+/** Returns one part of the files. Those that cannot run concurrently are spread evenly over the parts. */
+export function filesInShard(files: readonly string[], { index, count }: Shard): string[] {
+  const byNeed = [...Map.groupBy(files, needOf).values()].flat();
+  return files.filter((file) => byNeed.indexOf(file) % count === index - 1);
 }
 
 const BATCH_FILES_MAX = 40;

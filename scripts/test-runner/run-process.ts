@@ -14,6 +14,8 @@ export interface ProcessOptions {
   readonly isThorough?: boolean;
   /** Selects tests by their titles. */
   readonly pattern?: string | undefined;
+  /** Stops the process. */
+  readonly signal?: AbortSignal;
 }
 
 const BATCH = join(import.meta.dirname, 'batch.ts');
@@ -35,7 +37,7 @@ export function runProcess(files: readonly string[], summary: Summary, options: 
 }
 
 async function* eventsOf(files: readonly string[], options: ProcessOptions) {
-  const { limitMs, isBatch, isThorough = false, pattern } = options;
+  const { limitMs, isBatch, isThorough = false, pattern, signal } = options;
   const paths = files.map((file) => resolve(ROOT, file));
   const stopping = new AbortController();
   const running = new Set<string>();
@@ -56,7 +58,7 @@ async function* eventsOf(files: readonly string[], options: ProcessOptions) {
       KUBELAB_TEST_THOROUGH: isThorough ? '1' : '0',
       KUBELAB_INTERNAL_ERRORS_FILE: undefined,
     },
-    signal: stopping.signal,
+    signal: AbortSignal.any([stopping.signal, signal ?? stopping.signal]),
   });
   for await (const event of events) {
     const { type, data } = event;
@@ -92,8 +94,7 @@ async function* count(name: string, summary: Summary, events: AsyncIterable<Test
     // Record failed suites too, because a failing hook fails its suite without failing any test.
     if (type === 'test:fail' && Reflect.get(data.details.error, 'failureType') !== 'subtestsFailed')
       summary.fail(file, `${data.name}: ${abbreviate(data.details.error.message)}`);
-    if (type === 'test:pass' && data.skip !== undefined)
-      summary.skip(file, data.name, data.skip === true ? 'no reason given' : String(data.skip));
+    if (type === 'test:pass' && data.skip !== undefined) summary.skip(file, data.name, data.skip);
     // Do not count files as tests. Node reports a file with no selected tests as a passing test.
     else if (type === 'test:pass' && data.details.type !== 'suite' && !isFile(data.name)) summary.pass();
     yield event;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Summary } from './summary.ts';
 
-function afterSkip(env: NodeJS.ProcessEnv, reason: string) {
+function afterSkip(env: NodeJS.ProcessEnv, reason: string | boolean) {
   const summary = new Summary(env);
   summary.pass();
   summary.skip('tests/lab/docker.e2e.test.ts', 'a lab of containers', reason);
@@ -27,4 +27,8 @@ test('with CI=true, an unexpected skip fails the run', () => {
 
 test('a run fails if no test passed', () => {
   assert.ok(!new Summary({}).hasPassed);
+});
+
+test('a skip without a reason fails the run', () => {
+  assert.match(afterSkip({}, true).lines().join('\n'), /^failed .* must say what is missing/);
 });

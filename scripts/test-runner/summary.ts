@@ -8,11 +8,19 @@ const WITHOUT_PROGRAM = /^KUBELAB_TEST_(CRIO|CRICTL|HELM|KUBECONFIG) is not set/
 /** Tests of something that GitHub's Ubuntu runners have, or lack, and that a job cannot change. */
 const OTHER_MACHINE = /^(this kernel has IPVS|it is installed$|needs cgroup v1$|kpt, )/;
 
+/** The results of some tests. Each failure and skip is a line that starts with the test's file. */
+export interface Totals {
+  readonly passed: number;
+  readonly failures: readonly string[];
+  readonly skips: readonly string[];
+}
+
 /** Collects the results of a test run, and prints a summary when the run ends. */
 export class Summary {
   readonly #failsOnSkips: boolean;
   readonly #failures: string[] = [];
   readonly #skips: string[] = [];
+  readonly #flaky: string[] = [];
   readonly #secondsByFile = new Map<string, number>();
   #passed = 0;
 
@@ -28,7 +36,9 @@ export class Summary {
     this.#failures.push(`${file}: ${name}`);
   }
 
-  skip(file: string, name: string, reason: string): void {
+  skip(file: string, name: string, reason: string | boolean): void {
+    if (typeof reason === 'boolean' || reason === '')
+      return this.fail(file, `${name}: a skipped test must say what is missing`);
     if (
       this.#failsOnSkips &&
       ![EXPECTED_SKIP, WITHOUT_PROGRAM, OTHER_MACHINE].some((known) => known.test(reason))
@@ -41,17 +51,34 @@ export class Summary {
     this.#secondsByFile.set(file, Math.round(ms / 1000));
   }
 
+  get totals(): Totals {
+    return { passed: this.#passed, failures: this.#failures, skips: this.#skips };
+  }
+
+  add({ passed, failures, skips }: Totals): void {
+    this.#passed += passed;
+    this.#failures.push(...failures);
+    this.#skips.push(...skips);
+  }
+
+  /** Records failures that did not recur when their file ran again. */
+  flaky(failures: readonly string[]): void {
+    this.#flaky.push(...failures);
+  }
+
   get hasPassed(): boolean {
     return this.#failures.length === 0 && this.#passed > 0;
   }
 
   lines(): string[] {
     const slowest = [...this.#secondsByFile].toSorted(([, a], [, b]) => b - a).slice(0, SLOWEST_FILES_SHOWN);
+    const flaky = this.#flaky.length === 0 ? '' : `, ${this.#flaky.length} flaky`;
     return [
       ...slowest.map(([file, seconds]) => `${`${seconds} s`.padEnd(9)}${file}`),
       ...this.#skips.map((skip) => `skipped  ${skip}`),
+      ...this.#flaky.map((failure) => `flaky    ${failure}`),
       ...this.#failures.map((failure) => `failed   ${failure}`),
-      `${this.#passed} passed, ${this.#failures.length} failed, ${this.#skips.length} skipped`,
+      `${this.#passed} passed, ${this.#failures.length} failed, ${this.#skips.length} skipped${flaky}`,
     ];
   }
 }

@@ -1,3 +1,4 @@
+// needs: machine
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, suite, test } from 'node:test';

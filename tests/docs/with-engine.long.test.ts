@@ -1,3 +1,4 @@
+// needs: engine
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { reserveEngine, startEngine } from '../support/engine.ts';

@@ -1,3 +1,4 @@
+// needs: engine
 /** Labs on a host with a strict umask, a full disk, too little CPU time, or a user who deletes the lab's folder. */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';

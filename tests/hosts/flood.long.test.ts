@@ -1,3 +1,4 @@
+// needs: machine
 /** An overloaded lab makes requests wait or answers 429, and keeps its leaders and nodes. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -1,3 +1,4 @@
+// needs: machine
 import { expectWarnings } from '../support/logged-errors.ts';
 import { type LabSize, starvedLabs } from '../support/starved-lab.ts';
 

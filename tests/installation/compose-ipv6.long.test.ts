@@ -1,3 +1,4 @@
+// needs: engine
 import assert from 'node:assert/strict';
 import { copyFileSync, mkdtempSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';

@@ -1,3 +1,4 @@
+// needs: engine
 /** Installs the package with pnpm and Yarn, and runs a container in a lab whose image is built from that project. */
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';

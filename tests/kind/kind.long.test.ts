@@ -1,3 +1,4 @@
+// needs: engine
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';

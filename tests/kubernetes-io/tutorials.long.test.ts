@@ -1,3 +1,4 @@
+// needs: engine
 /** Tests the steps of kubernetes.io's tutorials and debugging tasks that depend most on the `docker` driver. */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';

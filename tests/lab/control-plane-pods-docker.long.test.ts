@@ -1,3 +1,4 @@
+// needs: engine
 import assert from 'node:assert/strict';
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// needs: engine
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { ensureImage } from '../../packages/lab/src/drivers/docker/image.ts';

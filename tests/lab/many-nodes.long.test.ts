@@ -1,3 +1,4 @@
+// needs: machine
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, suite, test } from 'node:test';

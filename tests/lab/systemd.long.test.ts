@@ -1,3 +1,4 @@
+// needs: engine
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, suite, test } from 'node:test';

@@ -1,3 +1,4 @@
+// needs: engine
 import { after, before, suite, test } from 'node:test';
 import { checkIpFamily, FAMILIES, ipFamiliesUnavailable } from '../support/dual-stack.ts';
 import { reserveEngine, startEngine } from '../support/engine.ts';

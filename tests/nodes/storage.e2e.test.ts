@@ -9,6 +9,7 @@ import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.t
 
 const busybox = findBusybox();
 const isPossible = process.platform === 'linux' && process.getuid?.() === 0 && busybox !== undefined;
+const skip = !isPossible && 'needs Linux, root and a static BusyBox';
 
 /** The StatefulSet of the tutorial "StatefulSet Basics", with an image that needs no registry. */
 const MANIFEST = `
@@ -38,7 +39,7 @@ spec:
 `;
 const FILE = '/usr/share/nginx/html/index.html';
 
-suite('claims that use the default StorageClass', { skip: !isPossible, timeout: 300_000 }, () => {
+suite('claims that use the default StorageClass', { skip, timeout: 300_000 }, () => {
   const lab = new TestLab('storage');
   after(() => lab.remove());
   const read = (pod: string) => lab.kubectlOk(['exec', pod, '--', 'cat', FILE]);

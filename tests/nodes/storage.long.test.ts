@@ -1,3 +1,4 @@
+// needs: engine
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { keepForFailure } from './kept-logs.ts';
@@ -62,6 +62,10 @@ export class TestLab {
   constructor(purpose: string, name = ownName(purpose)) {
     this.name = name;
     this.home = mkdtempSync(join(tmpdir(), 'kubelab-test-'));
+    // The test runner removes the listed labs if this process is killed.
+    const lists = process.env.KUBELAB_TEST_LAB_LISTS;
+    if (lists !== undefined)
+      appendFileSync(join(lists, String(process.pid)), `${JSON.stringify({ home: this.home, name })}\n`);
   }
 
   get folder(): string {

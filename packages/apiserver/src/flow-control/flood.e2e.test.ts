@@ -1,3 +1,4 @@
+// needs: machine
 import assert from 'node:assert/strict';
 import { Agent, request } from 'node:https';
 import { test } from 'node:test';

@@ -99,7 +99,7 @@ describe('etcdctl member …', { skip: !isInstalled('etcd') && 'no etcd here' },
 describe('a cluster that grows and shrinks', { concurrency: 2 }, () => {
   for (const program of PROGRAMS) {
     describe(`${program[0].replace(/^.*\//, '')} ${program.length > 1 ? 'etcd-lite' : ''}`, {
-      skip: !isInstalled(program[0]) && 'not here',
+      skip: !isInstalled(program[0]) && `${program[0]} is not installed`,
       concurrency: 1,
     }, () => {
       let cluster: GrowingCluster;
