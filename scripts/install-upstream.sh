@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs Kubernetes 1.34 (from conda-forge) and etcd 3.5 (from Debian 13) into .cache/upstream/bin, for "kubelab up --upstream" and its
-# tests. Nothing is installed outside that folder, and nothing is started.
+# tests. Nothing is installed outside .cache, and nothing is started.
 set -e
 cd "$(dirname "$0")/.."
 folder=$PWD/.cache/upstream
@@ -20,8 +20,6 @@ if [ ! -x "$folder/bin/kube-apiserver" ]; then
   done
 fi
 if [ ! -x "$folder/bin/etcd" ]; then
-  need apt-get etcd
-  echo "Installing etcd 3.5 into $folder"
-  scripts/unpack-debian-13.sh "$folder/debian" etcd-server etcd-client
-  for program in etcdctl etcd; do ln -sf "../debian/usr/bin/$program" "$folder/bin/$program"; done
+  scripts/install-etcd.sh
+  for program in etcdctl etcd; do ln -sf "../../etcd/usr/bin/$program" "$folder/bin/$program"; done
 fi

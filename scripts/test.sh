@@ -29,7 +29,7 @@ packages=
 # A unit test runs the pause program of the other architecture, and CI does not allow it to be skipped.
 [ "${CI:-}" != true ] || programs="$programs qemu-aarch64-static:qemu-user-static"
 if [ "$lane" = e2e ] || [ "$lane" = long ]; then
-  programs="$programs etcd:etcd-server etcdctl:etcd-client docker-compose:docker-compose mmdebstrap:mmdebstrap conntrack:conntrack"
+  programs="$programs docker-compose:docker-compose mmdebstrap:mmdebstrap conntrack:conntrack"
   packages='python3-kubernetes ruby-kubeclient'
 fi
 [ "$lane" != long ] || packages="$packages ansible bindfs containernetworking-plugins prometheus qemu-user-static zsh fish"
@@ -58,6 +58,8 @@ if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null 2>&1; then
 fi
 
 if [ "$lane" = e2e ] || [ "$lane" = long ]; then
+  ./scripts/install-etcd.sh || echo "Could not install etcd 3.5: the tests use the etcd on PATH, or are skipped"
+  PATH="$PWD/.cache/etcd/usr/bin:$PATH"
   ./scripts/install-docker-plugins.sh || echo "Could not install BuildKit and Compose 2: the tests that need them are skipped"
 fi
 if [ "$lane" = long ]; then

@@ -20,7 +20,11 @@ test('a skipped test is listed with its reason', () => {
 
 test('with CI=true, an unexpected skip fails the run', () => {
   assert.ok(!afterSkip({ CI: 'true' }, 'docker is not installed').hasPassed);
-  for (const reason of ['etcd 3.4 misses it', 'this kernel has IPVS', 'needs cgroup v1'])
+  for (const reason of [
+    'needs etcd 3.6 or later, but 3.5.16 is installed',
+    'this kernel has IPVS',
+    'needs cgroup v1',
+  ])
     assert.ok(afterSkip({ CI: 'true' }, reason).hasPassed, reason);
   assert.ok(afterSkip({ CI: 'true', KUBELAB_TEST_MAY_SKIP: '1' }, 'docker is not installed').hasPassed);
 });

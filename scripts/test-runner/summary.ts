@@ -2,7 +2,7 @@ const SLOWEST_FILES_SHOWN = 10;
 
 /** Matches expected skip reasons, which apply even on a machine that has every tool installed. */
 const EXPECTED_SKIP =
-  /^(newer than etcd 3\.5|etcd 3\.4 |the engine refuses to remove|this version of Kubernetes does not serve)/;
+  /^(needs etcd \S+ or later, but 3\.[5-9]|the engine refuses to remove|this version of Kubernetes does not serve)/;
 /** These variables name programs and clusters that CI does not provide. */
 const WITHOUT_PROGRAM = /^KUBELAB_TEST_(CRIO|CRICTL|HELM|KUBECONFIG) is not set/;
 /** Tests of something that GitHub's Ubuntu runners have, or lack, and that a job cannot change. */

@@ -5,7 +5,7 @@ import { bytesOf } from '@kubelab/rpc/etcd';
 import type { TestStore } from '@kubelab/rpc/testing';
 import { makeUsers, withAuth } from '../testing/auth-users.ts';
 import { type Headers, outcomeOf, RawClient, type Service } from '../testing/raw-client.ts';
-import { isEtcd34, targets } from '../testing/targets.ts';
+import { isEtcd34, needsEtcd, targets } from '../testing/targets.ts';
 
 const b = bytesOf;
 const keys = (key: string, rangeEnd?: string): object => ({
@@ -32,10 +32,8 @@ interface Case {
   readonly rpc: `${Service}/${string}`;
   readonly request: object;
   readonly want: string;
-  /**
-   * True if `want` is the stricter or clearer behaviour of releases after etcd 3.4. The etcd installed on this machine may still be 3.4.
-   */
-  readonly isNewer?: boolean;
+  /** Older versions of etcd are not asked, because they are less strict or less clear than `want`. */
+  readonly version?: string;
 }
 const on = (who: string, rpc: Case['rpc'], request: object, want: string): Case => ({
   who,
@@ -43,7 +41,9 @@ const on = (who: string, rpc: Case['rpc'], request: object, want: string): Case 
   request,
   want,
 });
-const newer = (...args: Parameters<typeof on>): Case => ({ ...on(...args), isNewer: true });
+const since = (version: string, ...args: Parameters<typeof on>): Case => ({ ...on(...args), version });
+/** No release of etcd 3.5 behaves like this. */
+const AFTER_3_5 = '3.7.1';
 
 const CASES: readonly Case[] = [
   on('reader', 'KV/Range', keys('r1'), OK),
@@ -55,7 +55,7 @@ const CASES: readonly Case[] = [
   on('nobody', 'KV/Range', keys('r1'), NAMELESS),
   on('forger', 'KV/Range', keys('r1'), BAD_TOKEN),
   on('root', 'KV/Range', keys('a', '\0'), OK),
-  newer('bearer', 'KV/Range', keys('r1'), OK),
+  since(AFTER_3_5, 'bearer', 'KV/Range', keys('r1'), OK),
   on('reader', 'KV/Put', keys('r1'), DENIED),
   on('writer', 'KV/Put', { ...keys('w1'), lease: 100 }, OK),
   on('writer', 'KV/Put', { ...keys('w1'), prevKv: true }, DENIED),
@@ -72,38 +72,38 @@ const CASES: readonly Case[] = [
   on('writer', 'KV/Txn', IF_R, DENIED),
   on('writer', 'KV/Txn', { success: [PUT_W], failure: [{ requestPut: keys('x') }] }, DENIED),
   on('writer', 'KV/Txn', { success: [{ requestDeleteRange: { ...keys('w9'), prevKv: true } }] }, DENIED),
-  newer('writer', 'KV/Txn', { success: [SHOW_W] }, DENIED),
-  newer('both', 'KV/Txn', { success: [{ requestPut: { ...keys('b2'), lease: 100 } }] }, DENIED),
-  newer('writer', 'KV/Txn', { success: [{ requestTxn: IF_R }] }, DENIED),
+  since('3.5.30', 'writer', 'KV/Txn', { success: [SHOW_W] }, DENIED),
+  since('3.5.30', 'both', 'KV/Txn', { success: [{ requestPut: { ...keys('b2'), lease: 100 } }] }, DENIED),
+  since('3.5.30', 'writer', 'KV/Txn', { success: [{ requestTxn: IF_R }] }, DENIED),
   on('idle', 'KV/Txn', {}, OK),
   on('idle', 'Lease/LeaseGrant', { TTL: 600 }, OK),
-  newer('nobody', 'Lease/LeaseGrant', { TTL: 600 }, NAMELESS),
+  since('3.5.30', 'nobody', 'Lease/LeaseGrant', { TTL: 600 }, NAMELESS),
   on('both', 'Lease/LeaseRevoke', { ID: 100 }, DENIED),
   on('idle', 'Lease/LeaseRevoke', { ID: 4711 }, 'NOT_FOUND etcdserver: requested lease not found'),
   on('idle', 'Lease/LeaseTimeToLive', { ID: 101 }, OK),
-  newer('idle', 'Lease/LeaseTimeToLive', { ID: 101, keys: true }, DENIED),
+  since('3.5.16', 'idle', 'Lease/LeaseTimeToLive', { ID: 101, keys: true }, DENIED),
   on('both', 'Lease/LeaseTimeToLive', { ID: 101, keys: true }, OK),
-  newer('writer', 'Lease/LeaseTimeToLive', { ID: 100, keys: true }, DENIED),
-  newer('nobody', 'Lease/LeaseTimeToLive', { ID: 101 }, NAMELESS),
-  newer('both', 'Lease/LeaseLeases', {}, DENIED),
+  since('3.5.16', 'writer', 'Lease/LeaseTimeToLive', { ID: 100, keys: true }, DENIED),
+  since('3.5.30', 'nobody', 'Lease/LeaseTimeToLive', { ID: 101 }, NAMELESS),
+  since('3.5.30', 'both', 'Lease/LeaseLeases', {}, DENIED),
   on('root', 'Lease/LeaseLeases', {}, OK),
   on('idle', 'Cluster/MemberList', {}, OK),
-  newer('nobody', 'Cluster/MemberList', {}, NAMELESS),
+  since('3.5.30', 'nobody', 'Cluster/MemberList', {}, NAMELESS),
   on('idle', 'Cluster/MemberRemove', { ID: 4711 }, DENIED),
   on('idle', 'Cluster/MemberPromote', { ID: 4711 }, DENIED),
   on('idle', 'Cluster/MemberAdd', { peerURLs: ['http://127.0.0.1:1'] }, DENIED),
   on('idle', 'Cluster/MemberUpdate', { ID: 1, peerURLs: ['http://127.0.0.1:1'] }, DENIED),
   on('idle', 'Maintenance/Status', {}, OK),
-  newer('nobody', 'Maintenance/Status', {}, NAMELESS),
+  since('3.5.30', 'nobody', 'Maintenance/Status', {}, NAMELESS),
   on('idle', 'Maintenance/Alarm', {}, OK),
-  newer('idle', 'Maintenance/Alarm', { action: 2, alarm: 1 }, DENIED),
-  newer('idle', 'Maintenance/Defragment', {}, DENIED),
-  newer('idle', 'Maintenance/HashKV', {}, DENIED),
-  newer('idle', 'Maintenance/MoveLeader', {}, DENIED),
+  since('3.5.30', 'idle', 'Maintenance/Alarm', { action: 2, alarm: 1 }, DENIED),
+  since(AFTER_3_5, 'idle', 'Maintenance/Defragment', {}, DENIED),
+  since(AFTER_3_5, 'idle', 'Maintenance/HashKV', {}, DENIED),
+  since('3.5.30', 'idle', 'Maintenance/MoveLeader', {}, DENIED),
   on('root', 'Maintenance/Defragment', {}, OK),
   on('root', 'Maintenance/HashKV', {}, OK),
-  newer('idle', 'Auth/AuthStatus', {}, OK),
-  newer('nobody', 'Auth/AuthStatus', {}, OK),
+  since(AFTER_3_5, 'idle', 'Auth/AuthStatus', {}, OK),
+  since(AFTER_3_5, 'nobody', 'Auth/AuthStatus', {}, OK),
   on('reader', 'Auth/UserList', {}, DENIED),
   on('reader', 'Auth/RoleList', {}, DENIED),
   on('reader', 'Auth/UserGet', { name: 'reader' }, OK),
@@ -121,7 +121,7 @@ const CASES: readonly Case[] = [
   on('root', 'Auth/UserRevokeRole', { name: 'root', role: 'root' }, MGMT),
 ];
 
-const WATCHES: readonly (readonly [who: string, request: object, want: string, isNewer?: boolean])[] = [
+const WATCHES: readonly (readonly [who: string, request: object, want: string, version?: string])[] = [
   ['reader', keys('r1'), OK],
   ['reader', keys('r', 's'), OK],
   ['reader', keys('x'), '-1 rpc error: code = PermissionDenied desc = etcdserver: permission denied'],
@@ -130,7 +130,7 @@ const WATCHES: readonly (readonly [who: string, request: object, want: string, i
     'reader',
     keys('r', '\0'),
     '-1 rpc error: code = PermissionDenied desc = etcdserver: permission denied',
-    true,
+    '3.7.1',
   ],
   ['reader', keys('', '\0'), '-1 rpc error: code = PermissionDenied desc = etcdserver: permission denied'],
   ['nobody', keys('r1'), '-1 rpc error: code = InvalidArgument desc = etcdserver: user name is empty'],
@@ -166,7 +166,8 @@ for (const target of targets) {
 
     test('while auth is off, all requests are allowed, and tokens are neither checked nor issued', async () => {
       // Skipped for etcd 3.4, which checks tokens even while auth is off.
-      if (!isOld) assert.equal(await client.outcome('KV', 'Range', keys('x'), { token: 'forged.1' }), OK);
+      if (!needsEtcd(target, '3.5.16'))
+        assert.equal(await client.outcome('KV', 'Range', keys('x'), { token: 'forged.1' }), OK);
       assert.equal(
         await auth('Authenticate', { name: 'root', password: 'root-pw' }),
         'FAILED_PRECONDITION etcdserver: authentication is not enabled',
@@ -178,11 +179,11 @@ for (const target of targets) {
       rpc: string,
       request: object,
       want: string,
-      isNewer?: boolean,
+      version?: string,
     ])[] = [
       ['a duplicate user', 'UserAdd', { name: 'root', password: 'x' }, failed('user name already exists')],
       ['a user without a name', 'UserAdd', { name: '', password: 'x' }, NAMELESS],
-      ['a password that is too long', 'UserAdd', { name: 'l', password: 'x'.repeat(73) }, TOO_LONG, true],
+      ['a password that is too long', 'UserAdd', { name: 'l', password: 'x'.repeat(73) }, TOO_LONG, '3.5.16'],
       ['deleting an unknown user', 'UserDelete', { name: 'none' }, NO_USER],
       ['getting an unknown user', 'UserGet', { name: 'none' }, NO_USER],
       [
@@ -216,9 +217,9 @@ for (const target of targets) {
         'RoleGrantPermission',
         { name: 'reader' },
         'INVALID_ARGUMENT etcdserver: permission not given',
-        true,
+        '3.5.16',
       ],
-      ['a reversed range', 'RoleGrantPermission', { name: 'reader', perm: keys('z', 'y') }, MGMT, true],
+      ['a reversed range', 'RoleGrantPermission', { name: 'reader', perm: keys('z', 'y') }, MGMT, '3.5.16'],
       [
         'revoking a permission that was not granted',
         'RoleRevokePermission',
@@ -226,16 +227,16 @@ for (const target of targets) {
         failed('permission is not granted to the role'),
       ],
     ];
-    for (const [what, rpc, request, want, isNewer] of management)
-      test(`${what}: ${want}`, { skip: isOld && isNewer === true && 'newer than etcd 3.5' }, async () => {
+    for (const [what, rpc, request, want, version] of management)
+      test(`${what}: ${want}`, { skip: needsEtcd(target, version) }, async () => {
         assert.equal(await auth(rpc, request), want);
       });
 
     test('each RPC authorizes its caller and returns the same code and message as etcd', async () => {
       await withAuth(client, async () => {
         const who = await everybody(client);
-        for (const { who: name, rpc, request, want, isNewer } of CASES) {
-          if (isOld && isNewer === true) continue;
+        for (const { who: name, rpc, request, want, version } of CASES) {
+          if (needsEtcd(target, version)) continue;
           // etcd 3.5.28 to 3.5.31 allow only administrators to call Status.
           if (isOld && !isEtcd34 && rpc === 'Maintenance/Status') continue;
           const [service = '', method = ''] = rpc.split('/');
@@ -248,8 +249,8 @@ for (const target of targets) {
     test('a watch is authorized when it is created, including an open-ended one', async () => {
       await withAuth(client, async () => {
         const who = await everybody(client);
-        for (const [name, request, want, isNewer] of WATCHES) {
-          if (isOld && isNewer === true) continue;
+        for (const [name, request, want, version] of WATCHES) {
+          if (needsEtcd(target, version)) continue;
           assert.equal(
             await client.watchOutcome(request, who[name]),
             want,
@@ -260,7 +261,7 @@ for (const target of targets) {
     });
 
     test('RangeStream requires the same permissions as Range', {
-      skip: isOld && 'newer than etcd 3.5',
+      skip: needsEtcd(target, '3.7'),
     }, async () => {
       await withAuth(client, async () => {
         const who = await everybody(client);
@@ -273,7 +274,7 @@ for (const target of targets) {
     });
 
     test('keeping a lease alive requires write permission for its keys', {
-      skip: isOld && 'newer than etcd 3.5',
+      skip: needsEtcd(target, '3.5.30'),
     }, async () => {
       await withAuth(client, async () => {
         const who = await everybody(client);
@@ -336,7 +337,7 @@ for (const target of targets) {
           role: 'root',
         },
       );
-      // etcd 3.4 does not show the permissions of the root role.
+      // etcd 3.4 and 3.5 do not show the permissions of the root role.
       assert.deepEqual(
         perm.map(({ permType, key }) => [permType, key.length]),
         isOld ? [] : [[2, 0]],

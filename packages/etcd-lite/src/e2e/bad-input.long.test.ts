@@ -8,7 +8,7 @@ import { bytesOf, etcdServices } from '@kubelab/rpc/etcd';
 import type { TestStore } from '@kubelab/rpc/testing';
 import { ProcessCluster } from '../testing/processes.ts';
 import { RawClient } from '../testing/raw-client.ts';
-import { isInstalled, targets } from '../testing/targets.ts';
+import { isInstalled, needsEtcd, targets } from '../testing/targets.ts';
 
 /** The gRPC status code and message of a response. `code` is undefined if there was no response. */
 interface Answer {
@@ -122,8 +122,8 @@ for (const target of targets) {
       await lives();
     });
 
-    // Skip this test against etcd 3.4, which does not validate the client version.
-    const later = { skip: target.name === 'etcd' && 'etcd 3.4 does not check this' };
+    // This request crashes older versions (etcd issue 13553).
+    const later = { skip: needsEtcd(target, '3.6') };
     test('a client version that is not valid UTF-8 is rejected', later, async () => {
       const range = (version: string): Promise<Answer> =>
         post(session, '/etcdserverpb.KV/Range', Uint8Array.from([0x0a, 1, 0x61]), {

@@ -88,7 +88,7 @@ describe('tools for snapshots', { skip }, () => {
     ['etcdutl', 1],
   ] as const)
     test(`a cluster of ${size} starts from the directories that "${tool} snapshot restore" has written`, {
-      skip: isInstalled(tool) ? false : 'etcd 3.4 has no etcdutl',
+      skip: isInstalled(tool) ? false : `${tool} is not installed`,
     }, async () => {
       await using cleanup = new AsyncDisposableStack();
       const restored = await ProcessCluster.startWith(size, {

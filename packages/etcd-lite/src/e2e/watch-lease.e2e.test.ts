@@ -5,7 +5,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { EtcdClient, type WatchOptions, type WatchStream } from '@kubelab/rpc/client';
 import { bytesOf, type Event, isCompacted, prefixEnd, textOf, WatchFilter } from '@kubelab/rpc/etcd';
 import type { TestStore } from '@kubelab/rpc/testing';
-import { targets } from '../testing/targets.ts';
+import { needsEtcd, targets } from '../testing/targets.ts';
 
 const b = bytesOf;
 
@@ -108,8 +108,8 @@ for (const target of targets) {
       await eventually('cancelled', () => isCompacted(seen.end));
     });
 
-    // Skipped for etcd, because etcd issue 19179 was only fixed after 3.4.
-    const later = { skip: target.name === 'etcd' && 'etcd 3.4 misses it' };
+    // Older versions can lose this event (etcd issue 19179).
+    const later = { skip: needsEtcd(target, '3.5.16') };
     test('a deletion at exactly the compacted revision is still delivered', later, async () => {
       await put('edge', '1');
       const { header } = await client.deleteRange({ key: b('edge') });

@@ -19,9 +19,19 @@ export const targets: readonly Target[] = [
   { name: 'etcd-lite', skip: false, start: (flags = []) => startStore(process.execPath, [MAIN, ...flags]) },
 ];
 
+const etcdVersion = isInstalled('etcd')
+  ? /Version: (\S+)/.exec(execFileSync('etcd', ['--version'], { encoding: 'utf8' }))?.[1]
+  : undefined;
+
 /** Whether the installed etcd is 3.4, as on Debian 12. etcd-lite follows later releases, where some messages differ. */
-export const isEtcd34 =
-  isInstalled('etcd') && /Version: 3\.4\./.test(execFileSync('etcd', ['--version'], { encoding: 'utf8' }));
+export const isEtcd34 = etcdVersion?.startsWith('3.4.') === true;
+
+/** Returns the reason to skip a case if the target is an etcd older than `version`, and otherwise false. */
+export function needsEtcd(target: Target, version: string | undefined): string | false {
+  if (target.name !== 'etcd' || version === undefined || etcdVersion === undefined) return false;
+  const isOlder = etcdVersion.localeCompare(version, 'en', { numeric: true }) < 0;
+  return isOlder && `needs etcd ${version} or later, but ${etcdVersion} is installed`;
+}
 
 export function isInstalled(program: string): boolean {
   try {
