@@ -1,3 +1,4 @@
+// needs: engine
 /**
  * Follows the manual's upgrade step for a Compose lab of version 0.5.0, and then has Compose replace the
  * nodes again.

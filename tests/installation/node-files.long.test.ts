@@ -1,3 +1,4 @@
+// needs: engine
 /**
  * Tests that the `docker` driver keeps a node's files whenever it replaces the node's container. The lab
  * starts as one of version 0.5.0.

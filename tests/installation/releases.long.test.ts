@@ -1,3 +1,4 @@
+// needs: engine
 /**
  * Tests that today's kubelab opens what each released commit stored. That commit's own code writes the files,
  * in a hollow lab, and in labs with containers. `upgrade.long.test.ts` covers an older image.
