@@ -59,6 +59,23 @@ export function setAwakeTimer(clock: Pick<Clock, 'setTimer'>, delayMs: number, f
   return { cancel: () => timer.cancel() };
 }
 
+const WALL_CHECK_MS = 30_000;
+
+/**
+ * Like `clock.setTimer`, for a deadline that follows the wall clock. Ordinary timers stand still while the
+ * machine sleeps. This one also fires, at most 30 s late, once the wall clock has advanced by `delayMs`.
+ */
+export function setWallTimer(clock: Clock, delayMs: number, fn: () => void): Timer {
+  const dueMs = clock.now() + delayMs;
+  const wait = (restMs: number): Timer => {
+    const leftMs = Math.min(restMs, dueMs - clock.now());
+    if (leftMs <= WALL_CHECK_MS) return clock.setTimer(Math.max(0, leftMs), fn);
+    return clock.setTimer(WALL_CHECK_MS, () => void (timer = wait(leftMs - WALL_CHECK_MS)));
+  };
+  let timer = delayMs <= WALL_CHECK_MS ? clock.setTimer(delayMs, fn) : wait(delayMs);
+  return { cancel: () => timer.cancel() };
+}
+
 /** Implements `sleep` with any clock's timer. */
 export function sleepOn(
   clock: Pick<Clock, 'setTimer'>,

@@ -102,3 +102,21 @@ test('the metrics tell how long keys wait and how long they are processed', asyn
   await clock.advance(1000);
   assert.deepEqual(await values('work_duration_seconds_sum', 'longest_running_processor_seconds'), [3, 0]);
 });
+
+test('a delay includes the time for which the machine sleeps, and ignores a clock that is set back', async () => {
+  const HOUR_MS = 3_600_000;
+  const { clock, queue } = setUp();
+  queue.addAfter('overdue', HOUR_MS);
+  queue.addAfter('later', 9 * HOUR_MS);
+
+  clock.suspend(8 * HOUR_MS);
+  await clock.advance(30_000);
+  assert.equal(queue.depth, 1);
+  assert.equal(await queue.get(), 'overdue');
+
+  clock.suspend(-2 * HOUR_MS);
+  await clock.advance(HOUR_MS - 30_001);
+  assert.equal(queue.depth, 0);
+  await clock.advance(1);
+  assert.deepEqual([queue.depth, clock.pendingTimers], [1, 0]);
+});

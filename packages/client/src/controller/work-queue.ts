@@ -5,7 +5,14 @@
  *   WQ-2  a key is never processed twice at the same time; if it is added meanwhile, it is queued again after `done`
  *   WQ-3  if a key is added with a delay several times, the earliest due time applies; an immediate add cancels the delayed ones
  */
-import { assertShared, type Clock, Metrics, QueueMetrics, type Timer } from '@kubelab/component-base';
+import {
+  assertShared,
+  type Clock,
+  Metrics,
+  QueueMetrics,
+  setWallTimer,
+  type Timer,
+} from '@kubelab/component-base';
 import type { ObjectKey } from '../types.ts';
 
 export interface WorkQueueOptions {
@@ -73,6 +80,7 @@ export class WorkQueue {
   }
   // #endregion
 
+  /** Time for which the machine sleeps counts towards the delay, because most delays end at a timestamp. */
   addAfter(key: ObjectKey, delayMs: number): void {
     if (this.#isShutDown) return;
     if (delayMs <= 0) return this.add(key);
@@ -80,7 +88,7 @@ export class WorkQueue {
     const waiting = this.#waiting.get(key);
     if (waiting !== undefined && waiting.dueMs <= dueMs) return; // WQ-3
     waiting?.timer.cancel();
-    this.#waiting.set(key, { dueMs, timer: this.#clock.setTimer(delayMs, () => this.add(key)) });
+    this.#waiting.set(key, { dueMs, timer: setWallTimer(this.#clock, delayMs, () => this.add(key)) });
   }
 
   /** Requeues a key after a failure, with exponential backoff. */

@@ -6,13 +6,14 @@ export class FakeClock implements Clock {
   readonly #startMs: number;
   #timers: { dueMs: number; order: number; fn: () => void }[] = [];
   #order = 0;
+  #sleptMs = 0;
 
   constructor(startMs = Date.UTC(2026, 0, 1)) {
     this.#nowMs = startMs;
     this.#startMs = startMs;
   }
   now(): number {
-    return this.#nowMs;
+    return this.#nowMs + this.#sleptMs;
   }
   monotonic(): number {
     return this.#nowMs - this.#startMs;
@@ -31,6 +32,10 @@ export class FakeClock implements Clock {
   }
   get pendingTimers(): number {
     return this.#timers.length;
+  }
+  /** Moves only the wall clock, as when the machine sleeps. */
+  suspend(ms: number): void {
+    this.#sleptMs += ms;
   }
   /** Advances the time and runs the timers that are due, letting promises settle after each one. */
   async advance(ms: number): Promise<void> {

@@ -31,3 +31,12 @@ test('Waker fires at the earliest requested time, and backs off exponentially af
   waker.after(10);
   assert.equal(clock.pendingTimers, 0);
 });
+
+test("a pod's deadline that passed while the machine slept wakes its worker within 30 seconds", async () => {
+  const clock = new FakeClock();
+  let kicks = 0;
+  new Waker(clock, () => kicks++).after(3_600_000);
+  clock.suspend(8 * 3_600_000);
+  await clock.advance(30_000);
+  assert.equal(kicks, 1);
+});

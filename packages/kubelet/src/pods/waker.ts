@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '@kubelab/component-base';
+import { type Clock, setWallTimer, type Timer } from '@kubelab/component-base';
 
 /**
  * The backoff for retrying failed work. Retries use a timer, because a failure can resolve itself without any event that would wake the pod
@@ -21,7 +21,7 @@ export class Waker {
     this.#kick = kick;
   }
 
-  /** Wakes the worker after this delay. The earliest request wins. */
+  /** Wakes the worker after this delay, including time for which the machine sleeps. The earliest request wins. */
   after(delayMs: number): void {
     if (this.#isStopped) return;
     const atMs = this.#clock.monotonic() + delayMs;
@@ -29,7 +29,7 @@ export class Waker {
       if (this.#timer.atMs <= atMs) return;
       this.#timer.timer.cancel();
     }
-    const timer = this.#clock.setTimer(delayMs, () => {
+    const timer = setWallTimer(this.#clock, delayMs, () => {
       this.#timer = undefined;
       this.#kick();
     });
