@@ -15,9 +15,9 @@ export interface Change<T = KubeObject> {
 }
 
 /** The keys that a healthy, idle cluster keeps writing. */
-const PERIODIC = /^(compact_rev_key|\/registry\/(leases|masterleases|events)\/)/;
+const PERIODIC = /^(compact_\w+_key|\/registry\/(leases|masterleases|events)\/)/;
 /** The keys that no check reads. */
-const UNREAD = /^(compact_rev_key|\/registry\/(leases\/kube-node|masterleases|events|ranges|(cluster)?role))/;
+const UNREAD = /^(compact_\w+_key|\/registry\/(leases\/kube-node|masterleases|events|ranges|(cluster)?role))/;
 const NOISE = /^(managedFields|resourceVersion|generation|last\w+Time|\w+ID|\w+At|observedGeneration)$/;
 
 export const isPeriodic = ({ ops }: Pick<Commit, 'ops'>): boolean =>

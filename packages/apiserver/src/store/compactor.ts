@@ -1,12 +1,19 @@
 import { type Clock, logFailure, type Logger, type Timer } from '@kubelab/component-base';
-import type { Store } from './store.ts';
+import { type Store, StoreError } from './store.ts';
 
-/** The etcd key that API servers use to agree on which of them compacts, and up to which revision. Upstream uses the same key. */
+/** Holds the compacted revision. Upstream's API servers skip their turn when this key has changed. */
 const KEY = 'compact_rev_key';
+/**
+ * Holds the time of the last turn, so its `modRevision` is etcd's revision at that time. Upstream keeps this
+ * in memory, and so never compacts a cluster that is always stopped within two intervals.
+ */
+const TIME_KEY = 'compact_time_key';
+/** The longest delay before the first check, and before a retry. */
+const SOON_MS = 60_000;
 
 /**
  * Compacts revisions that are older than the compaction interval, so that etcd does not grow forever. In each interval, the first API
- * server to write `compact_rev_key` does the compaction (upstream: `etcd3/compact.go`).
+ * server to write the two keys does the compaction (upstream: `etcd3/compact.go`).
  */
 export class Compactor {
   readonly #store: Store;
@@ -14,10 +21,6 @@ export class Compactor {
   readonly #log: Logger;
   readonly #intervalMs: number;
   #timer: Timer | undefined;
-  /** The key's version when this server last read it. */
-  #seen: { modRevision: number } = { modRevision: 0 };
-  /** The revision of the store one interval ago. */
-  #past = 0;
 
   constructor(
     deps: { readonly store: Store; readonly clock: Clock; readonly log: Logger },
@@ -30,33 +33,57 @@ export class Compactor {
   }
 
   start(): void {
-    if (this.#intervalMs > 0) this.#timer = this.#clock.setTimer(this.#intervalMs, () => void this.#run());
+    if (this.#intervalMs > 0) this.#runAfter(SOON_MS);
   }
 
   stop(): void {
     this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #runAfter(delayMs: number): void {
+    this.#timer = this.#clock.setTimer(Math.min(delayMs, this.#intervalMs), () => void this.#run());
   }
 
   async #run(): Promise<void> {
+    let delayMs = SOON_MS;
     try {
-      await this.#once();
+      delayMs = await this.#once();
     } catch (error) {
       logFailure(this.#log, 'compaction failed', error);
     }
-    this.start();
+    if (this.#timer !== undefined) this.#runAfter(delayMs);
   }
 
-  async #once(): Promise<void> {
+  /** Takes a turn if one is due, and returns the time until the next one. */
+  async #once(): Promise<number> {
+    const [last] = (await this.#store.range({ key: TIME_KEY })).kvs;
+    const nowMs = this.#clock.now();
+    const ageMs = last === undefined ? Infinity : nowMs - Number(Buffer.from(last.value).toString());
+    // A turn that lies far in the future means that the clock was set back. It must not block compaction.
+    if (Math.abs(ageMs) < this.#intervalMs) return this.#intervalMs - ageMs;
+
+    const revision = last?.modRevision ?? 0;
     const turn = await this.#store.txn({
-      compare: [{ key: KEY, modRevision: this.#seen.modRevision }],
-      success: [{ type: 'put', key: KEY, value: Buffer.from(String(this.#past)) }],
-      failure: [KEY],
+      compare: [{ key: TIME_KEY, modRevision: revision }],
+      success: [
+        { type: 'put', key: KEY, value: Buffer.from(String(revision)) },
+        { type: 'put', key: TIME_KEY, value: Buffer.from(String(nowMs)) },
+      ],
+      failure: [],
     });
-    const upTo = this.#past;
-    this.#past = turn.revision;
-    this.#seen = { modRevision: turn.succeeded ? turn.revision : (turn.found[0]?.modRevision ?? 0) };
-    if (!turn.succeeded || upTo === 0) return;
-    await this.#store.compact(upTo);
-    this.#log.debug('compacted', { revision: upTo });
+
+    if (turn.succeeded && revision > 0) await this.#compact(revision);
+    return this.#intervalMs;
+  }
+
+  async #compact(revision: number): Promise<void> {
+    try {
+      await this.#store.compact(revision);
+      this.#log.debug('compacted', { revision });
+    } catch (error) {
+      // A restore, `etcdctl compact` or an upstream API server may have compacted further.
+      if (!(error instanceof StoreError && error.kind === 'compacted')) throw error;
+    }
   }
 }
