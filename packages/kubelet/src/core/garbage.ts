@@ -4,6 +4,12 @@
 import type { Measurement } from './eviction-thresholds.ts';
 import type { ContainerRecord, ImageInfo } from './runtime.ts';
 
+/**
+ * How many runs of each container are kept: the current run and the previous one. The previous run is kept so that its log can still be
+ * read.
+ */
+export const RUNS_KEPT = 2;
+
 export interface ImageGcPolicy {
   /** If disk usage exceeds this fraction, images are removed until usage is below `lowShare`. A value of 1 disables this. */
   readonly highShare: number;

@@ -1,9 +1,10 @@
 import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { errorMessage, logFailure } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import type { KubeletContext } from '../context.ts';
+import { RUNS_KEPT } from '../core/garbage.ts';
 import { containerLogPath, podUidOfFolder } from '../core/names.ts';
 import type { PodWorkerRegistry } from '../core/pod-worker-registry.ts';
 import type { ContainerRecord } from '../core/runtime.ts';
@@ -103,6 +104,13 @@ export class LogFiles {
     copy.run().catch((err: unknown) => {
       log.warn('failed to copy a log', { container: record.name, err: errorMessage(err) });
       this.#copies.delete(record.id); // the next pass restarts the copy
+    });
+
+    // The engine deletes the logs of older runs with their containers, but not these copies.
+    await this.#attempt(record.name, async () => {
+      for (const name of await namesIn(dirname(path)))
+        if (Number.parseInt(name, 10) <= record.attempt - RUNS_KEPT)
+          await rm(join(dirname(path), name), { force: true });
     });
   }
 

@@ -129,6 +129,24 @@ test('container logs are copied to the pod log folder only while a pod mounts it
   assert.deepEqual(await readdir(join(folder, 'containers')), ['web_shop_app-c1.log']);
 });
 
+test('only the copied logs of the last two runs of a crash-looping container are kept', async () => {
+  const podDir = join(folder, 'crashing/pods');
+  const logFolder = join(podDir, 'shop_web_u1/app');
+  await mkdir(logFolder, { recursive: true });
+  for (const name of ['8.log', '9.log', '9.log.20260101-000000', '10.log', '11.log'])
+    await writeFile(join(logFolder, name), '');
+
+  const runtime = { logs: async () => undefined } as unknown as Runtime;
+  const workers = {
+    knowsAllPods: true,
+    pods: () => [pod('web'), pod('agent', folder)],
+    containers: () => [{ ...record, attempt: 11 }],
+  };
+  const flags = { 'pod-logs-dir': podDir };
+  await new LogFiles({ runtime, clock: new FakeClock(), log: silentLogger, flags, workers }).sync();
+  assert.deepEqual(await readdir(logFolder), ['10.log', '11.log']);
+});
+
 /** The files of a runtime that writes logs itself, as containerd does. */
 function criFiles(name: string, known: Partial<LogFilesOptions['workers']>) {
   const places = { podDir: join(folder, name, 'pods'), containerDir: join(folder, name, 'containers') };

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ConfigMap, Event, getCondition, type NewObject, Pod } from '@kubelab/api';
@@ -64,6 +64,20 @@ test('WORKER-3 each crash is reported before the restart, and a new image ends t
   await reaches('CrashLoopBackOff#2');
   const { state } = client.find(Pod, 'default/p')?.status?.containerStatuses?.[0] ?? {};
   assert.match(state?.waiting?.message ?? '', /^back-off 10s/);
+});
+
+test("an old run's termination log is deleted with its container", async (t) => {
+  const { client, reaches, volumes } = await setUp(t, testPod('p'));
+  for (let run = 0; run < 4; run++) {
+    await reaches(`Running#${run}`);
+    const image = `next:${run}`;
+    client.mutate(Pod, 'default/p', ({ spec }) => void Object.assign(spec.containers[0] ?? {}, { image }));
+  }
+  await reaches('Running#4');
+
+  const [folder = ''] = readdirSync(join(volumes, '../containers'));
+  const runs = () => readdirSync(join(volumes, '../containers', folder));
+  await eventually('only the last two runs are left', () => runs().join() === '3,4');
 });
 
 test('POD-4 a job that exits with 0 when its liveness probe fails is restarted until it backs off', async (t) => {

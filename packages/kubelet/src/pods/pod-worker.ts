@@ -3,6 +3,7 @@ import { ENDED_BY_RESET } from '@kubelab/api/reset';
 import { currentCauses, Origin, resourcePath } from '@kubelab/client';
 import { DEFAULT_BUCKETS, histogram, logFailure, type Logger } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
+import { RUNS_KEPT } from '../core/garbage.ts';
 import type { Refusal } from '../core/admission.ts';
 import { planPod, type PodPlan } from '../core/plan-pod.ts';
 import { isRolledBack } from '../core/pod-version.ts';
@@ -23,11 +24,6 @@ import { Waker } from './waker.ts';
 const RESYNC_MS = 60_000;
 /** The key under which the retry of a whole sync pass is scheduled. */
 const PASS = 'pass';
-/**
- * How many runs of each container are kept: the current run and the previous one. The previous run is kept so that its log can still be
- * read.
- */
-const RUNS_KEPT = 2;
 const PASS_DURATION = histogram(
   'kubelet_pod_worker_duration_seconds',
   'Duration of one sync of a pod.',
@@ -299,10 +295,12 @@ export class PodWorker implements PodWorkerHandle {
 
   async #forgetOldRuns(): Promise<void> {
     const counts = new Map<string, number>();
-    for (const { id, name, state } of this.#podState.snapshot?.containers ?? []) {
+    for (const { id, name, state, attempt } of this.#podState.snapshot?.containers ?? []) {
       const count = (counts.get(name) ?? 0) + 1;
       counts.set(name, count);
-      if (count > RUNS_KEPT && state !== 'running') await this.#deps.runtime.removeContainer(id);
+      if (count <= RUNS_KEPT || state === 'running') continue;
+      await this.#deps.volumes.removeTerminationLog(this.uid, name, attempt);
+      await this.#deps.runtime.removeContainer(id);
     }
     // Remove each old sandbox that no longer has any containers.
     const { containers = [], sandboxes = [] } = this.#podState.snapshot ?? {};

@@ -5,13 +5,19 @@ import type { PodDeps } from './deps.ts';
 const FALLBACK_LINES = 80;
 const FALLBACK_BYTES = 2048;
 
-/** Reads the termination messages of exited containers, or the end of their log if that is requested. */
+/**
+ * Reads the termination messages of exited containers, or the end of their log if that is requested. Forgets
+ * the messages of removed containers.
+ */
 export async function readTerminationMessages(
   deps: PodDeps,
   pod: PodObject,
   snapshot: PodSnapshot,
   into: Map<string, string>,
 ): Promise<void> {
+  for (const known of into.keys())
+    if (!snapshot.containers.some(({ id }) => id === known)) into.delete(known);
+
   for (const record of snapshot.containers) {
     if (record.state !== 'exited' || into.has(record.id)) continue;
     const container = containerNamed(pod, record.name);

@@ -372,6 +372,10 @@ export class VolumeManager {
     return readTerminationLog(this.#terminationLogPath(uid, container, attempt));
   }
 
+  async removeTerminationLog(uid: string, container: string, attempt: number): Promise<void> {
+    if (!this.skipsFiles) await removeTree(dirname(this.#terminationLogPath(uid, container, attempt)));
+  }
+
   #terminationLogPath(uid: string, container: string, attempt: number): string {
     return join(this.#containerFolder(uid, container), String(attempt), 'termination-log');
   }

@@ -129,6 +129,8 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
       listPods(engine, podUid === undefined ? [ours] : [ours, `${LABEL.podUid}=${podUid}`], families()),
     async listStates(): Promise<readonly StateEntry[]> {
       const found = await call(engine.listContainers({ all: true, filters: { label: [ours] } }));
+      for (const id of new Set(pids.keys()).difference(new Set(found.map(({ Id }) => Id)))) pids.delete(id);
+
       return found.map(({ Id, Labels, State }) => ({
         id: Id,
         podUid: podOf(Labels).uid,
