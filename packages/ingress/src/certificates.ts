@@ -35,6 +35,9 @@ export class Certificates {
       }
     }
     this.#ofIngresses = secretOf;
+
+    const used = new Set(secretOf.values());
+    for (const key of this.#loaded.keys()) if (!used.has(key)) this.#loaded.delete(key);
   }
 
   /**

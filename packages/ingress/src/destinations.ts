@@ -82,6 +82,9 @@ function targetKey({ host, port }: Target): string {
   return createHash('sha256').update(`${host}:${port}`).digest('hex').slice(0, 32);
 }
 
+/** The counters restart beyond this many upstreams, so that those of deleted Services do not accumulate. */
+const UPSTREAMS_MAX = 10_000;
+
 /** Round-robin load balancing over the endpoints of each upstream. */
 export class RoundRobin {
   /** The number of requests sent to each upstream so far. */
@@ -90,6 +93,7 @@ export class RoundRobin {
   /** Returns all endpoints, starting with the next one in round-robin order. */
   next({ id, targets }: Upstream): Target[] {
     if (targets.length === 0) return [];
+    if (this.#turns.size > UPSTREAMS_MAX) this.#turns.clear();
     const turn = this.#turns.get(id) ?? 0;
     this.#turns.set(id, (turn + 1) % Number.MAX_SAFE_INTEGER);
     const start = turn % targets.length;

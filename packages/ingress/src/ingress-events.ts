@@ -49,6 +49,9 @@ export function noticesOf({ metadata, spec }: DeepReadonly<Ingress>): Notice[] {
   ];
 }
 
+/** Only this many events are remembered, so that those of deleted objects do not accumulate. */
+const TOLD_MAX = 10_000;
+
 /**
  * Reports problems of Ingresses and Gateways as events. Every node runs an instance of the controller. All instances use the same event
  * name, so the event is stored only once.
@@ -67,6 +70,7 @@ export class IngressEvents {
       const hash = createHash('sha256').update(`${uid} ${notice.message}`).digest('hex').slice(0, 16);
       const eventName = `${name.slice(0, 200).replace(/[.-]+$/, '')}.${hash}`;
       if (this.#told.has(eventName)) continue;
+      if (this.#told.size >= TOLD_MAX) this.#told.clear();
       this.#told.add(eventName);
       this.#create(type, object, eventName, notice).catch((error: unknown) => {
         if (isStatus(error, 'AlreadyExists')) return;
