@@ -2,9 +2,7 @@
 /** An overloaded lab makes requests wait or answers 429, and keeps its leaders and nodes. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { type ClientHttp2Session, connect } from 'node:http2';
-import { join } from 'node:path';
+import type { ClientHttp2Session } from 'node:http2';
 import { after, before, suite, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { eventually, waitForTurn } from '@kubelab/component-base/testing';
@@ -12,12 +10,12 @@ import { WebhookServer } from '../../packages/apiserver/src/testing/webhook-serv
 import { BUSY } from '../support/hog.ts';
 import { TestLab } from '../support/lab.ts';
 import { expectWarnings } from '../support/logged-errors.ts';
+import { addWebhook, ask, CONFIG_MAPS, editorToken, openSession, readBeforeAnswering } from './load.ts';
 
 // The tests overload the API server.
 expectWarnings(/[Tt]oo many requests|timed out|[Dd]eadline exceeded/);
 
 const FLOOD_MS = 30_000;
-const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
 
 await waitForTurn('starved core');
 
@@ -29,43 +27,10 @@ function busyLoops(count: number, forMs: number): Disposable {
   return { [Symbol.dispose]: () => children.forEach((child) => child.kill('SIGKILL')) };
 }
 
-/** Resolves with the status code, and with the message if the request failed. */
-function ask(session: ClientHttp2Session, token: string, method: string, path: string, body?: object) {
-  const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
-  const headers = {
-    ':method': method,
-    ':path': path,
-    authorization: `Bearer ${token}`,
-    'content-type': type,
-  };
-  return new Promise<string>((resolve) => {
-    let [code, text] = [0, ''];
-    const stream = session.request(headers, { endStream: body === undefined });
-    stream.on('response', (response) => (code = Number(response[':status'])));
-    stream.setEncoding('utf8').on('data', (part: string) => (text += part));
-    stream.on('error', (error) => resolve(error.message));
-    stream.on('close', () =>
-      resolve(
-        code < 300 && code > 0
-          ? 'ok'
-          : code === 429
-            ? '429'
-            : `${code} ${text.replace(/c-[\d-]+/g, '').slice(0, 200)}`,
-      ),
-    );
-    if (body !== undefined) stream.end(JSON.stringify(body));
-  });
-}
-
 suite('an overloaded lab', { timeout: 20 * 60_000 }, () => {
   const lab = new TestLab('flood');
-  const tokens = { writer: '', reader: '' };
-  const read = (name: string) => readFileSync(join(lab.folder, name), 'utf8');
-  const open = () =>
-    connect(/https:\/\/[\d.:]+/.exec(read('kubeconfig'))?.[0] ?? '', {
-      ca: read('pki/ca.crt'),
-      maxSessionMemory: 100,
-    });
+  const tokens = { writer: '', reader: '', webhook: '' };
+  const open = () => openSession(lab);
   const get = (what: string, fields: string) =>
     lab.kubectlOk([
       'get',
@@ -85,31 +50,31 @@ suite('an overloaded lab', { timeout: 20 * 60_000 }, () => {
     }
     await lab.kubectlOk(['create', 'deployment', 'web', '--image=any', '--replicas=30']);
     await lab.kubectlOk(['rollout', 'status', 'deployment/web']);
-    for (const name of ['writer', 'reader'] as const) {
-      await lab.kubectlOk(['create', 'serviceaccount', name]);
-      await lab.kubectlOk([
-        'create',
-        'rolebinding',
-        name,
-        '--clusterrole=edit',
-        `--serviceaccount=default:${name}`,
-      ]);
-      tokens[name] = (await lab.kubectlOk(['create', 'token', name])).trim();
-    }
+    for (const name of ['writer', 'reader', 'webhook'] as const) tokens[name] = await editorToken(lab, name);
   });
   after(() => lab.remove());
 
-  for (const [writers, loops] of [
-    [400, 8],
-    [2000, 0],
+  for (const [writers, loops, behind] of [
+    [400, 8, ''],
+    [2000, 0, ''],
+    [1500, 0, ' behind a webhook that reads the API'],
   ] as const)
-    test(`${writers} writers beside ${loops} busy loops get no error but 429, and disturb nobody else`, async (t) => {
+    test(`${writers} writers${behind} beside ${loops} busy loops get no error but 429, and disturb nobody else`, async (t) => {
       const atStart = await leadersAndNodes();
       const [reading, ...writing] = Array.from({ length: 9 }, open) as [
         ClientHttp2Session,
         ...ClientHttp2Session[],
       ];
       t.after(() => [reading, ...writing].forEach((session) => session.destroy()));
+      if (behind !== '') {
+        const hooks = await WebhookServer.start();
+        t.after(async () => {
+          hooks.close();
+          await lab.kubectlOk(['delete', 'validatingwebhookconfiguration', 'configmaps']);
+        });
+        readBeforeAnswering(hooks, reading, tokens.webhook);
+        await addWebhook(lab, hooks, 'configmaps', { timeoutSeconds: 30 });
+      }
       const [writes, reads] = [new Map<string, number>(), new Map<string, number>()];
       const count = (counts: typeof writes, result: string) =>
         counts.set(result, (counts.get(result) ?? 0) + 1);
@@ -158,22 +123,7 @@ suite('an overloaded lab', { timeout: 20 * 60_000 }, () => {
     const hooks = await WebhookServer.start();
     t.after(() => hooks.close());
     hooks.respond = () => () => undefined;
-    const webhook = {
-      name: 'slow.example.com',
-      sideEffects: 'None',
-      failurePolicy: 'Ignore',
-      timeoutSeconds: 15,
-      admissionReviewVersions: ['v1'],
-      clientConfig: hooks.clientConfig('/slow'),
-      rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] }],
-    };
-    const configuration = {
-      apiVersion: 'admissionregistration.k8s.io/v1',
-      kind: 'ValidatingWebhookConfiguration',
-      metadata: { name: 'slow' },
-      webhooks: [webhook],
-    };
-    await lab.kubectlOk(['create', '-f', '-'], { input: JSON.stringify(configuration) });
+    await addWebhook(lab, hooks, 'pods', { failurePolicy: 'Ignore', timeoutSeconds: 15 });
     await lab.kubectlOk(['create', 'deployment', 'single', '--image=any']);
     await eventually('a pod exists', () => get('pods -l app=single', ''), 60_000, 1000);
     assert.equal(hooks.seen.length, 1);

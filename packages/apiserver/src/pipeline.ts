@@ -127,10 +127,13 @@ export class Pipeline {
     await this.#recorded(request, async (trace) => {
       const info = infoOf(request);
       const { user, access } = await this.#identify(request, info, trace);
-      await this.#authorize(access, trace.record);
-      const call = await this.#call(request, info, user, new Set(), trace);
-      await this.#deps.admitConnection(call);
-      await connect(call);
+      const admitted = await this.#deps.limiter.runWithoutSeat(user, async () => {
+        await this.#authorize(access, trace.record);
+        const call = await this.#call(request, info, user, new Set(), trace);
+        await this.#deps.admitConnection(call);
+        return call;
+      });
+      await connect(admitted);
     });
   }
 
@@ -141,8 +144,10 @@ export class Pipeline {
     if (!aggregator.isElsewhere(info.path)) return undefined;
     return this.#recorded(request, async (trace) => {
       const { user, access } = await this.#identify(request, info, trace);
-      await this.#authorize(access, trace.record);
-      return aggregator.upgrade(request, info.path, user);
+      return this.#deps.limiter.runWithoutSeat(user, async () => {
+        await this.#authorize(access, trace.record);
+        return aggregator.upgrade(request, info.path, user);
+      });
     });
   }
 
@@ -171,9 +176,11 @@ export class Pipeline {
     const seat = await this.#deps.limiter.enter(info, user, trace.timeLimit); // or 429 Too Many Requests
     trace.seat = seat;
     try {
-      await this.#authorize(access, trace.record); // or 403 Forbidden
-      const serve = () => this.#serve(request, { info, user }, warnings, trace);
-      return await (isLongRunning(info) ? serve() : trace.timeLimit.run(info, serve)); // or 504 Timeout
+      return await seat.run(async () => {
+        await this.#authorize(access, trace.record); // or 403 Forbidden
+        const serve = () => this.#serve(request, { info, user }, warnings, trace);
+        return isLongRunning(info) ? serve() : trace.timeLimit.run(info, serve); // or 504 Timeout
+      });
     } finally {
       seat.leave();
     }
@@ -219,13 +226,16 @@ export class Pipeline {
     trace: Trace,
     warnings?: Set<string>,
   ): Promise<{ user: User; access: AccessRequest }> {
-    const annotations = this.#deps.audit && new Map<string, string>();
-    const authenticated = await this.#deps.authenticator.authenticate(request, warnings, annotations);
+    const { audit, authenticator, impersonation, limiter } = this.#deps;
+    const annotations = audit && new Map<string, string>();
+    const authenticated = await limiter.runWithoutSeat(undefined, () =>
+      authenticator.authenticate(request, warnings, annotations),
+    );
     trace.record = this.#recordOf(request, info, authenticated, trace);
     for (const [key, value] of annotations ?? []) trace.record?.annotations.set(key, value);
     trace.record?.stage('RequestReceived');
     const access = accessRequestOf(authenticated, info, request.query);
-    const impersonated = await this.#deps.impersonation.of(access, request);
+    const impersonated = await limiter.runWithoutSeat(authenticated, () => impersonation.of(access, request));
     if (impersonated === undefined) return { user: authenticated, access };
     trace.record?.impersonate(impersonated);
     return { user: impersonated.user, access: { ...access, user: impersonated.user } };

@@ -2,6 +2,7 @@ import type { Pod } from '@kubelab/api';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { type AdmissionPlugin, type Attributes, isCore, refused } from '../contracts/admission.ts';
 import { JsonClient, type Remote, remoteOf } from '../outbound/json-client.ts';
+import { waitOutside } from '../request/outside-waits.ts';
 
 export interface ImagePolicyConfig {
   readonly remote: Remote;
@@ -64,7 +65,8 @@ export function imagePolicyWebhook(clock: Clock, config: ImagePolicyConfig | und
     const review = { apiVersion: 'imagepolicy.k8s.io/v1alpha1', kind: 'ImageReview', spec };
     const retries = { clock, firstPauseMs: config.retryBackoffMs };
     const answer =
-      (await client.askWithRetries<{ status?: Answer }>(TIMEOUT_MS, review, retries)).status ?? {};
+      (await waitOutside(() => client.askWithRetries<{ status?: Answer }>(TIMEOUT_MS, review, retries)))
+        .status ?? {};
     const oldest = answers.keys().next().value;
     if (answers.size >= ANSWERS_MAX && oldest !== undefined) answers.delete(oldest);
     const ttlMs = answer.allowed === true ? config.allowTtlMs : config.denyTtlMs;

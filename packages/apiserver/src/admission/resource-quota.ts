@@ -24,6 +24,7 @@ import { type CacheEntry, encodeForStore } from '../cache/entry.ts';
 import { type AdmissionPlugin, type Attributes, type Charge, refused } from '../contracts/admission.ts';
 import { type Lookup, served } from '../objects/lookup.ts';
 import type { Amendment } from '../objects/objects.ts';
+import { waitOutside } from '../request/outside-waits.ts';
 import { requireCoveringQuotas } from './limited-resources.ts';
 import type { AdmissionConfiguration } from './read-configuration.ts';
 
@@ -57,19 +58,23 @@ export function resourceQuotaAdmission(deps: {
    * Waits for the quota controller to copy `spec.hard` to `status.hard`. Only the limits in the status are enforced, so an object created
    * right after its quota would otherwise bypass the quota.
    */
-  async function waitForStatus({ namespace, resource }: Attributes): Promise<void> {
+  async function waitForStatus(attributes: Attributes): Promise<void> {
     const deadline = clock.monotonic() + STATUS_WAIT_MS;
-    for (;;) {
-      const pending = lookup
-        .list(ResourceQuota, namespace)
-        .filter(({ spec }) => quotaNamesOf(resource, Object.keys(spec?.hard ?? {})).length > 0)
-        .filter(({ spec, status }) => !semanticEqual(spec?.hard, status?.hard))
-        .map(({ metadata, spec }) => JSON.stringify([metadata.uid, spec?.hard]))
-        .filter((limits) => !overdue.has(limits));
-      if (pending.length === 0) return;
-      if (clock.monotonic() < deadline) await clock.sleep(STATUS_POLL_MS);
+    for (let pending = withoutStatus(attributes); pending.length > 0; pending = withoutStatus(attributes)) {
+      if (clock.monotonic() < deadline) await waitOutside(() => clock.sleep(STATUS_POLL_MS));
       else for (const limits of pending) overdue.add(limits);
     }
+  }
+
+  function withoutStatus({ namespace, resource }: Attributes): string[] {
+    // Do not wait under envtest, which runs no quota controller.
+    if (flags.envtest) return [];
+    return lookup
+      .list(ResourceQuota, namespace)
+      .filter(({ spec }) => quotaNamesOf(resource, Object.keys(spec?.hard ?? {})).length > 0)
+      .filter(({ spec, status }) => !semanticEqual(spec?.hard, status?.hard))
+      .map(({ metadata, spec }) => JSON.stringify([metadata.uid, spec?.hard]))
+      .filter((limits) => !overdue.has(limits));
   }
 
   return {
@@ -89,11 +94,12 @@ export function resourceQuotaAdmission(deps: {
           (limit) => (limit.apiGroup ?? '') === resource.group && limit.resource === resource.resource,
         ) ?? [];
       if (!counts || quotas.length + limits.length === 0) return undefined;
-      const settle = await locks.take(namespace);
+      // A new object is converted to its storage version while its request holds the lock.
+      const waitsOutside = resource.conversion?.asksWebhook === true || withoutStatus(attributes).length > 0;
+      const settle = await locks.take(namespace, waitsOutside);
       try {
         await upToDate();
-        // Do not wait under envtest, which runs no quota controller.
-        if (!flags.envtest) await waitForStatus(attributes);
+        await waitForStatus(attributes);
         const related = {
           deviceClasses: () => lookup.list(DeviceClass),
           claims: () => lookup.list(ResourceClaim, namespace),
@@ -172,15 +178,21 @@ function addUsage(
 
 /** Serializes quota charges within a namespace. If they ran concurrently, all but one would conflict and have to be retried. */
 class NamespaceLocks {
-  readonly #last = new Map<string, Promise<void>>();
+  readonly #last = new Map<string, { readonly done: Promise<void>; readonly waitsOutside: boolean }>();
 
-  async take(key: string): Promise<() => void> {
+  /** `waitsOutside` says that the caller may wait for another program. The requests behind it then free their seats. */
+  take(key: string, waitsOutside: boolean): Promise<() => void> {
+    const take = () => this.#take(key, waitsOutside);
+    return this.#last.get(key)?.waitsOutside === true ? waitOutside(take) : take();
+  }
+
+  async #take(key: string, waitsOutside: boolean): Promise<() => void> {
     const before = this.#last.get(key);
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#last.set(key, promise);
-    await before;
+    this.#last.set(key, { done: promise, waitsOutside: waitsOutside || before?.waitsOutside === true });
+    await before?.done;
     return () => {
-      if (this.#last.get(key) === promise) this.#last.delete(key);
+      if (this.#last.get(key)?.done === promise) this.#last.delete(key);
       resolve();
     };
   }

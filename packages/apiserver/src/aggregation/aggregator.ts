@@ -31,6 +31,7 @@ import { type Lookup, served as servedBuiltIn } from '../objects/lookup.ts';
 import type { Objects } from '../objects/objects.ts';
 import type { Served } from '../objects/served.ts';
 import type { ApiRequest, ApiResponse, BodyResponse } from '../request/messages.ts';
+import { waitOutside } from '../request/outside-waits.ts';
 import { textBody } from '../respond/body.ts';
 import { askBackend, type Backends, endToEnd, forwardedRequest } from './backends.ts';
 import { type Availability, examineBackend } from './examine-backend.ts';
@@ -175,13 +176,15 @@ export class Aggregator {
 
   async #reach<T>(apiService: APIService, ask: () => Promise<T>): Promise<T> {
     if (conditionOf(apiService)?.status !== 'True') throw errors.serviceUnavailable('service unavailable');
-    try {
-      return await ask();
-    } catch (error) {
-      // The aggregated server may be down, so recheck its availability immediately.
-      void this.#pass();
-      throw errors.serviceUnavailable(`error trying to reach service: ${errorMessage(error)}`);
-    }
+    return waitOutside(async () => {
+      try {
+        return await ask();
+      } catch (error) {
+        // The aggregated server may be down, so recheck its availability immediately.
+        void this.#pass();
+        throw errors.serviceUnavailable(`error trying to reach service: ${errorMessage(error)}`);
+      }
+    });
   }
 
   /** Finds the APIService for `/apis/<group>/<version>…` or for the OpenAPI document of a group version. */

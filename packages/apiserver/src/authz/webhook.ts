@@ -4,6 +4,7 @@ import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import type { AccessRequest, Authorizer, Decision, ListedRules } from '../contracts/authorizer.ts';
 import type { ReviewVersion } from '../core/review-version.ts';
 import { JsonClient, type Remote } from '../outbound/json-client.ts';
+import { waitOutside } from '../request/outside-waits.ts';
 import { selectorAttributes } from './selectors.ts';
 
 export interface WebhookAuthorizerConfig {
@@ -62,16 +63,15 @@ export class WebhookAuthorizer implements Authorizer {
     if (known !== undefined && known.untilMs > nowMs) return known.decision;
     const { name, version, timeoutMs } = this.#config;
     const review = reviewOf(spec, version);
-    let status: SubjectAccessReview['status'];
-    try {
-      ({ status } = await this.#client.askWithRetries<SubjectAccessReview>(timeoutMs, review, {
-        clock: this.#clock,
-      }));
-    } catch (error) {
-      this.#log.warn('failed to call the authorization webhook', { name, err: errorMessage(error) });
-      return failed;
-    }
-    const { allowed = false, denied = false, reason = '' } = status ?? {};
+    const answer = await waitOutside(() =>
+      this.#client
+        .askWithRetries<SubjectAccessReview>(timeoutMs, review, { clock: this.#clock })
+        .catch((error: unknown) =>
+          this.#log.warn('failed to call the authorization webhook', { name, err: errorMessage(error) }),
+        ),
+    );
+    if (!answer) return failed;
+    const { allowed = false, denied = false, reason = '' } = answer.status ?? {};
     const decision: Decision = { allowed: allowed && !denied, reason, ...(denied ? { isFinal: true } : {}) };
     const ttlMs = decision.allowed ? this.#config.authorizedTtlMs : this.#config.unauthorizedTtlMs;
     const oldest = this.#decisions.keys().next().value;

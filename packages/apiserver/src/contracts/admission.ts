@@ -9,6 +9,7 @@ import {
 import type { ServedResource } from '@kubelab/api/server';
 import type { User } from '../core/user.ts';
 import type { Amendment } from '../objects/objects.ts';
+import { throwIfNotAllowedToWait } from '../request/outside-waits.ts';
 import type { TimeLimit } from '../request/time-limit.ts';
 import type { RequestTracer } from '../trace/request-tracer.ts';
 import { Round } from './round.ts';
@@ -102,6 +103,7 @@ export class Admission {
       const pending = plugin.validate?.(attributes);
       if (pending instanceof Promise) await pending;
     }
+    throwIfNotAllowedToWait();
     // Validation is the last step before a write, and webhooks can make it long.
     attributes.timeLimit.check();
   }

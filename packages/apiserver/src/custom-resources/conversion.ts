@@ -1,5 +1,6 @@
 import { type CustomResourceDefinition, groupVersion, type KubeObject } from '@kubelab/api';
 import type { VersionConversion } from '@kubelab/api/server';
+import { waitOutside } from '../request/outside-waits.ts';
 import { type CallWebhook, convertByWebhook } from './conversion-webhook.ts';
 import { schemaOf } from './schema.ts';
 import { applySchemaDefaults, shape } from './shape.ts';
@@ -35,7 +36,7 @@ export function converterOf(
     if (others.length === 0) return objects;
     const converted =
       conversion?.strategy === 'Webhook'
-        ? await convertByWebhook(crd, others, apiVersion, callWebhook)
+        ? await waitOutside(() => convertByWebhook(crd, others, apiVersion, callWebhook))
         : others.map((object) => ({ ...object, apiVersion }));
     const results = new Map(others.map((object, i) => [object, pruned(converted[i] ?? object)]));
     return objects.map((object) => results.get(object) ?? object);

@@ -3,9 +3,11 @@ import { type Clock, Metrics } from '@kubelab/component-base';
 import { isLongRunning, type RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
 import type { Lookup } from '../objects/lookup.ts';
+import { OutsideWaits } from '../request/outside-waits.ts';
 import { flowOf, inOrder, schemaFor } from './classify.ts';
 import { FlowMetrics } from './flow-metrics.ts';
 import { Level, type RequestRecord } from './level.ts';
+import { WaitingRoom } from './waiting-room.ts';
 
 export interface FlowControlOptions {
   readonly lookup: Lookup;
@@ -25,6 +27,8 @@ export interface Seat {
   readonly headers: Readonly<Record<string, string>>;
   /** How long the request waited in a queue. */
   readonly queuedMs?: number;
+  /** Runs the request's code. The seat is free while that code is in `waitOutside`. */
+  run<T>(serve: () => Promise<T>): Promise<T>;
   /** Releases the seat, so that a waiting request can run. */
   leave(): void;
 }
@@ -44,7 +48,13 @@ const BYTES_PER_SEAT = 100_000;
 const LIST_SEATS_MAX = 10;
 /** As in upstream, a request may spend this fraction of its time limit in a queue. */
 const WAIT_SHARE = 0.25;
-const NO_SEAT: Seat = { headers: {}, leave: () => undefined };
+/**
+ * Limits the requests of a priority level that wait for other programs, in proportion to the seats that it may
+ * use. By default, one flow may then have 600 such requests, which is upstream's total number of seats.
+ */
+const WAITING_PER_SEAT = 10;
+
+const tooManyRequests = () => errors.tooManyRequests('Too many requests, please try again later.', 1);
 
 /**
  * Priority and fairness: FlowSchemas assign requests to priority levels, and PriorityLevelConfigurations limit how many requests run at the
@@ -60,6 +70,7 @@ export class FlowController {
   #readOnly = 0;
   #mutating = 0;
   readonly #metrics: FlowMetrics;
+  readonly #waitingWithoutSeat = new WaitingRoom();
 
   constructor(options: FlowControlOptions) {
     this.#options = options;
@@ -79,7 +90,8 @@ export class FlowController {
    * Throws a 429 error if the request is rejected.
    */
   enter(info: RequestInfo, user: User, { totalMs } = { totalMs: 60_000 }): Seat | Promise<Seat> {
-    if (isLongRunning(info)) return NO_SEAT;
+    if (isLongRunning(info))
+      return { headers: {}, run: (serve) => this.runWithoutSeat(user, serve), leave: () => undefined };
     this.#refresh();
     const schema = schemaFor(this.#schemas, user, info);
     const level =
@@ -99,6 +111,20 @@ export class FlowController {
     if (level.isExempt || (level.waitingCount === 0 && this.#hasRoom(level, record.width)))
       return this.#seat(info, request);
     return this.#wait(request, totalMs * WAIT_SHARE);
+  }
+
+  /**
+   * Runs code that takes no seat: authentication (without a `user`), or the start of a long-running request.
+   * The number of such requests that wait for other programs is still limited.
+   */
+  runWithoutSeat<T>(user: User | undefined, serve: () => Promise<T>): Promise<T> {
+    const reserve = () => {
+      const placesMax = WAITING_PER_SEAT * this.#options.requestsMax;
+      const release = this.#waitingWithoutSeat.enter(user?.name ?? '', placesMax);
+      if (release === undefined) throw tooManyRequests();
+      return release;
+    };
+    return new OutsideWaits({ reserve }).run(serve);
   }
 
   /** The priority levels, sorted by name. */
@@ -125,7 +151,7 @@ export class FlowController {
       if (isReading) this.#readOnly--;
       else this.#mutating--;
     };
-    if (entering === undefined) return { headers: {}, leave: count };
+    if (entering === undefined) return { headers: {}, run: (serve) => serve(), leave: count };
     const { level, schema, record } = entering;
     record.startedMs = this.#options.clock.now();
     level.start(record);
@@ -137,6 +163,7 @@ export class FlowController {
         'x-kubernetes-pf-flowschema-uid': schema.metadata.uid,
         'x-kubernetes-pf-prioritylevel-uid': level.uid,
       },
+      run: (serve) => (level.isExempt ? serve() : this.#outsideWaits(entering).run(serve)),
       leave: () => {
         count();
         level.end(record);
@@ -144,6 +171,26 @@ export class FlowController {
         this.#startWaiting();
       },
     };
+  }
+
+  #outsideWaits({ level, record }: Entering): OutsideWaits {
+    const { width } = record;
+    return new OutsideWaits({
+      reserve: () => {
+        const placesMax = WAITING_PER_SEAT * Math.min(level.seatsMax, this.#options.requestsMax);
+        const release = level.waitingRoom.enter(`${record.schema}/${record.flow}`, placesMax);
+        if (release !== undefined) return release;
+        level.totals.rejected++;
+        this.#metrics.rejectedWhileRunning(level, record);
+        throw tooManyRequests();
+      },
+      // A request takes its seats back even if the level is full, because it may hold a lock that the seated
+      // requests need. Queued requests then wait until the level is below its limit again.
+      onWaiting: (isWaiting) => {
+        level.resize(record, isWaiting ? 0 : width);
+        if (isWaiting) this.#startWaiting();
+      },
+    });
   }
 
   #wait(request: Entering, waitMaxMs: number): Promise<Seat> {
@@ -156,7 +203,7 @@ export class FlowController {
       const takeOut = level.enqueue(record, give);
       const refuse = (reason: string) => {
         this.#metrics.rejected(level, record, reason, this.#options.clock.now());
-        reject(errors.tooManyRequests('Too many requests, please try again later.', 1));
+        reject(tooManyRequests());
       };
       const timer = this.#options.clock.setTimer(waitMaxMs, () => {
         takeOut?.();

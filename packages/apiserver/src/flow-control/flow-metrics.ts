@@ -8,10 +8,11 @@ const DISPATCHED = counter(
   'Requests that got a seat.',
   FLOW,
 );
-const REJECTED = counter('apiserver_flowcontrol_rejected_requests_total', 'Requests that got no seat.', [
-  ...FLOW,
-  'reason',
-]);
+const REJECTED = counter(
+  'apiserver_flowcontrol_rejected_requests_total',
+  'Requests that were rejected with 429.',
+  [...FLOW, 'reason'],
+);
 const WAITED = histogram(
   'apiserver_flowcontrol_request_wait_duration_seconds',
   'Time that requests waited for a seat.',
@@ -20,13 +21,13 @@ const WAITED = histogram(
 );
 const EXECUTED = histogram(
   'apiserver_flowcontrol_request_execution_seconds',
-  'Time that requests held their seats.',
+  'Time that requests ran after they got a seat.',
   [...FLOW, 'type'],
   BUCKETS,
 );
 const EXECUTING = gauge(
   'apiserver_flowcontrol_current_executing_requests',
-  'Requests that hold seats.',
+  'Requests that have left their queue and are not finished.',
   FLOW,
 );
 const EXECUTING_SEATS = gauge('apiserver_flowcontrol_current_executing_seats', 'Seats in use.', FLOW);
@@ -82,6 +83,11 @@ export class FlowMetrics {
     const labels = { priority_level: name, flow_schema: schema };
     this.#metrics.add(REJECTED, { ...labels, reason });
     this.#metrics.observe(WAITED, { ...labels, execute: false }, (nowMs - arrivedMs) / 1000);
+  }
+
+  /** Records a request that was not allowed to wait for another program. */
+  rejectedWhileRunning({ name }: Level, { schema }: RequestRecord): void {
+    this.#metrics.add(REJECTED, { priority_level: name, flow_schema: schema, reason: 'concurrency-limit' });
   }
 
   #seriesOf(level: Level, schema: string): FlowSeries {

@@ -1,5 +1,6 @@
 import { fnv1a32, type PriorityLevelConfiguration } from '@kubelab/api';
 import type { RequestInfo } from '../core/request-info.ts';
+import { WaitingRoom } from './waiting-room.ts';
 
 /** A waiting or running request, recorded for the debug endpoints. */
 export interface RequestRecord {
@@ -8,8 +9,8 @@ export interface RequestRecord {
   readonly flow: string;
   readonly user: string;
   readonly info: RequestInfo;
-  /** The number of seats that the request occupies. */
-  readonly width: number;
+  /** The number of seats that the request occupies. It is 0 while the request waits for another program. */
+  width: number;
   readonly arrivedMs: number;
   /** When the request started running, or undefined while it is queued. */
   startedMs?: number;
@@ -48,6 +49,8 @@ export class Level {
   readonly isExempt: boolean;
   readonly #queues: Queue[];
   readonly executing = new Set<RequestRecord>();
+  /** The running requests that wait for another program, or have done so. */
+  readonly waitingRoom = new WaitingRoom();
   /** Request counts since the level was created. */
   readonly totals = { dispatched: 0, rejected: 0, timedOut: 0 };
   readonly #handSize: number;
@@ -99,6 +102,11 @@ export class Level {
     this.inUse += request.width;
     this.totals.dispatched++;
     this.executing.add(request);
+  }
+
+  resize(request: RequestRecord, width: number): void {
+    this.inUse += width - request.width;
+    request.width = width;
   }
 
   end(request: RequestRecord): void {

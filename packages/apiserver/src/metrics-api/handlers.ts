@@ -11,6 +11,7 @@ import type { Lookup } from '../objects/lookup.ts';
 import type { Call } from '../registry/call.ts';
 import type { Handlers } from '../registry/dispatch.ts';
 import type { Outcome } from '../request/messages.ts';
+import { waitOutside } from '../request/outside-waits.ts';
 import { METRICS_GROUP } from './kinds.ts';
 import type { Summary, Usage, UsageReader } from './usage.ts';
 
@@ -55,7 +56,7 @@ export function metricsHandlers(deps: { readonly lookup: Lookup; readonly usage:
     get: async ({ info, resource }: Call): Promise<Outcome> => {
       const key = resource.namespaced ? `${info.namespace}/${info.name}` : info.name;
       const object = lookup.get(type, key);
-      const metrics = object && (await of(object));
+      const metrics = object && (await waitOutside(() => of(object)));
       if (metrics === undefined) throw errors.notFound(resource, key);
       return { kind: 'object', code: 200, object: metrics };
     },
@@ -65,7 +66,7 @@ export function metricsHandlers(deps: { readonly lookup: Lookup; readonly usage:
         .list(type, info.namespace)
         .filter(({ metadata }) => selector.matches(metadata.labels ?? {}))
         .filter(({ metadata }) => info.name === '' || metadata.name === info.name);
-      const items = (await Promise.all(objects.map((object) => of(object)))).filter(
+      const items = (await waitOutside(() => Promise.all(objects.map((object) => of(object))))).filter(
         (one) => one !== undefined,
       );
       const { apiVersion, kind } = resource;

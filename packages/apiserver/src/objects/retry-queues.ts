@@ -1,3 +1,5 @@
+import { waitOutside } from '../request/outside-waits.ts';
+
 /** One write's place in an object's queue. Disposing of it lets the next write continue. */
 export interface Turn extends Disposable {
   /** Joins the queue, unless it already has, and waits for the writes ahead. Returns true if there were any. */
@@ -18,9 +20,13 @@ export class RetryQueues {
       take: async () => {
         if (own !== undefined) return false;
         const ahead = this.#last.get(key);
-        own = Promise.withResolvers();
-        this.#last.set(key, own.promise);
-        await ahead;
+        const join = async () => {
+          own = Promise.withResolvers();
+          this.#last.set(key, own.promise);
+          await ahead;
+        };
+        // The writes ahead run admission again, so they may be waiting for a webhook.
+        await (ahead === undefined ? join() : waitOutside(join));
         return ahead !== undefined;
       },
       [Symbol.dispose]: () => {

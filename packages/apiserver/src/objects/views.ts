@@ -6,6 +6,7 @@ import { harmless } from '@kubelab/component-base/errors';
 import { CacheEntry, encodeForStore } from '../cache/entry.ts';
 import { Change, type EventSource, type OutEvent, type WatchEnd } from '../cache/watcher.ts';
 import type { Outcome } from '../request/messages.ts';
+import { waitOutside } from '../request/outside-waits.ts';
 
 /** A cache of the conversion results that did not need a webhook, keyed by entry and then by target schema. */
 const views = new WeakMap<CacheEntry, Map<string, CacheEntry>>();
@@ -52,8 +53,10 @@ export async function entriesAs(
   const local = missing.filter((entry) => !isForWebhook(entry));
   const converted = await convertAll(resource, local);
   for (const [i, entry] of local.entries()) remember(views, entry, schema, converted[i] ?? entry);
-  const asked = await askWebhook(resource, missing.filter(isForWebhook));
-  return entries.map((entry) => asked.get(entry) ?? views.get(entry)?.get(schema) ?? entry);
+  const remote = missing.filter(isForWebhook);
+  // This request may also wait for a conversion that another request has started.
+  const asked = remote.length === 0 ? undefined : await waitOutside(() => askWebhook(resource, remote));
+  return entries.map((entry) => asked?.get(entry) ?? views.get(entry)?.get(schema) ?? entry);
 }
 
 async function askWebhook(

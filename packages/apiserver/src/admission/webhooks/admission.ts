@@ -11,6 +11,7 @@ import type { AdmissionPlugin, Attributes } from '../../contracts/admission.ts';
 import type { Authorizer } from '../../contracts/authorizer.ts';
 import type { WebhookCredentials } from '../../outbound/credentials.ts';
 import type { WebhookClient } from '../../outbound/webhook-client.ts';
+import { waitOutside } from '../../request/outside-waits.ts';
 import { changeThrough } from '../equivalents.ts';
 import { isExempt, type MatchingDeps } from '../matching.ts';
 import type { RejectionCause, AdmissionMetrics } from '../metrics.ts';
@@ -41,7 +42,8 @@ export function mutatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
         if (view === undefined) continue;
         const id = `${hook.configuration}/${hook.webhook.name}`;
         if (repeats.isSkipped(id)) continue;
-        const isChanged = await mutate(hook, view, `round_${round.isSecond ? 1 : 0}_index_${index}`, deps);
+        const place = `round_${round.isSecond ? 1 : 0}_index_${index}`;
+        const isChanged = await waitOutside(() => mutate(hook, view, place, deps));
         repeats.called(id, { isChanged, policy: hook.webhook.reinvocationPolicy });
       }
       repeats.end(attributes.object);
@@ -105,12 +107,16 @@ export function validatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
         const view = await matchingView(hook, attributes, { ...deps, type: 'validating' });
         if (view !== undefined) wanted.push([hook, view]);
       }
-      const asked = wanted.map(([hook, view], index) =>
-        runHook(hook, view, { ...deps, type: 'validating', place: `round_0_index_${index}` }, () =>
-          callWebhook(hook.webhook, view, { ...deps, isMutating: false }),
-        ),
-      );
-      const refusal = (await Promise.allSettled(asked)).find((result) => result.status === 'rejected');
+      if (wanted.length === 0) return;
+
+      const ask = () =>
+        wanted.map(([hook, view], index) =>
+          runHook(hook, view, { ...deps, type: 'validating', place: `round_0_index_${index}` }, () =>
+            callWebhook(hook.webhook, view, { ...deps, isMutating: false }),
+          ),
+        );
+      const results = await waitOutside(() => Promise.allSettled(ask()));
+      const refusal = results.find((result) => result.status === 'rejected');
       if (refusal !== undefined) throw refusal.reason;
     },
   };

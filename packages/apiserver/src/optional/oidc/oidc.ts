@@ -8,6 +8,7 @@ import { CREDENTIAL_ID, type FoundToken, type TokenAuthenticator } from '../../c
 import { hashOf, serverIdHash } from '../../core/server-id.ts';
 import type { User } from '../../core/user.ts';
 import { JsonClient } from '../../outbound/json-client.ts';
+import { waitOutside } from '../../request/outside-waits.ts';
 import type { ClaimOrExpression, JwtIssuer } from './jwt-issuer.ts';
 import { CLAIMS, USER } from './jwt-problems.ts';
 
@@ -92,6 +93,7 @@ export class OidcTokens implements TokenAuthenticator {
   readonly #log: Logger;
   readonly #mapping: Mapping;
   #keys: Promise<JSONWebKeySet> | undefined;
+  #isFetching = false;
   #fetchedMs = Number.NEGATIVE_INFINITY;
   #keysHash: string | undefined;
   /** The times of the last successful and the last failed fetch of the keys, in seconds since 1970. */
@@ -176,13 +178,15 @@ export class OidcTokens implements TokenAuthenticator {
   #currentKeys(): Promise<JSONWebKeySet> {
     if (this.#keys === undefined) {
       this.#fetchedMs = this.#clock.monotonic();
-      this.#keys = this.#fetchKeys();
+      this.#isFetching = true;
+      this.#keys = this.#fetchKeys().finally(() => (this.#isFetching = false));
       this.#keys.catch(() => {
         // The caller gets the error, and the next call fetches the keys again.
         this.#keys = undefined;
       });
     }
-    return this.#keys;
+    const keys = this.#keys;
+    return this.#isFetching ? waitOutside(() => keys) : keys;
   }
 
   async #fetchKeys(): Promise<JSONWebKeySet> {

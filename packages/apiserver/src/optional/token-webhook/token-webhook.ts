@@ -5,6 +5,7 @@ import type { FoundToken, TokenAuthenticator } from '../../contracts/authenticat
 import type { ReviewVersion } from '../../core/review-version.ts';
 import { ofFlag } from '../../flag-files.ts';
 import { JsonClient, remoteOfFile } from '../../outbound/json-client.ts';
+import { waitOutside } from '../../request/outside-waits.ts';
 
 const TIMEOUT_MS = 30_000;
 const ANSWERS_MAX = 10_000;
@@ -44,15 +45,14 @@ export class TokenWebhook implements TokenAuthenticator {
       kind: 'TokenReview',
       spec: { token, audiences },
     };
-    let status: TokenReview['status'];
-    try {
-      ({ status } = await this.#client.askWithRetries<TokenReview>(TIMEOUT_MS, review, { clock }));
-    } catch (error) {
-      // Only log the failure, because another authenticator may accept the token. If none does, the token is rejected.
-      log.warn('failed to call the token webhook', { err: error });
-      return undefined;
-    }
-    const answer = userOf(status, audiences);
+    // Only log a failure, because another authenticator may accept the token. If none does, the token is rejected.
+    const reviewed = await waitOutside(() =>
+      this.#client
+        .askWithRetries<TokenReview>(TIMEOUT_MS, review, { clock })
+        .catch((err: unknown) => log.warn('failed to call the token webhook', { err })),
+    );
+    if (!reviewed) return undefined;
+    const answer = userOf(reviewed.status, audiences);
     const oldest = this.#answers.keys().next().value;
     if (this.#answers.size >= ANSWERS_MAX && oldest !== undefined) this.#answers.delete(oldest);
     this.#answers.set(key, { untilMs: nowMs + ttlMs, answer });
