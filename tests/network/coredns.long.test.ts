@@ -34,7 +34,11 @@ const OUTSIDE = [
   'many.stub.test',
   'none.stub.test',
   'a.other.test',
+  'login.zone.test',
+  'mail.zone.test',
 ];
+/** Without compression in their data, these CNAMEs leave no room for addresses in 512 bytes. */
+const CHAIN = ['login', ...[1, 2, 3, 4, 5].map((at) => `${String(at).repeat(40)}.cloudapp`)];
 
 const pick = <T>(random: Random, list: readonly T[]) => list[random.int(list.length)] as T;
 const times = <T>(count: number, make: (at: number) => T) =>
@@ -162,7 +166,11 @@ function corefile(port: number, upstreamPort: number, kubeconfig: string): strin
 }
 
 /** The server outside the cluster. One of its answers needs TCP. */
-const upstreamCorefile = (port: number) => `stub.test:${port} {
+const upstreamCorefile = (port: number, zoneFile: string) => `zone.test:${port} {
+  bind 127.0.0.1
+  file ${zoneFile}
+}
+stub.test:${port} {
   bind 127.0.0.1
   hosts /nonexistent stub.test {
     198.51.100.1 a.stub.test
@@ -177,15 +185,35 @@ in-addr.arpa:${port} ip6.arpa:${port} test:${port} none.stub.test:${port} {
 }
 `;
 
-/** Returns the response code, the flags and each section, in a form that ignores order and SOA serials. */
-async function ask(port: number, name: string, type: string): Promise<string> {
+const ZONE = `$TTL 300
+@ SOA ns first\\.last 1 60 60 60 60
+${CHAIN.slice(1)
+  .map((target, at) => `${CHAIN[at]} CNAME ${target}`)
+  .join('\n')}
+${times(3, (at) => `${CHAIN.at(-1)} A 198.51.100.${at + 1}`).join('\n')}
+${times(12, (at) => `mail MX ${at} mx${at}.a-long-name-that-all-mail-servers-share`).join('\n')}
+printer PTR My\\.Printer._ipp._tcp
+`;
+
+async function exchange(port: number, name: string, type: string, hasEdns: boolean): Promise<Buffer> {
   const socket = createSocket('udp4');
   try {
-    const additionals = [{ type: 'OPT', name: '.', udpPayloadSize: 8192 } as OptAnswer];
+    const additionals = hasEdns ? [{ type: 'OPT', name: '.', udpPayloadSize: 8192 } as OptAnswer] : [];
     const questions = [{ name, type: type as 'A' }];
     socket.send(encode({ id: 1, flags: RECURSION_DESIRED, questions, additionals }), port, '127.0.0.1');
     const [message] = (await once(socket, 'message', { signal: AbortSignal.timeout(10_000) })) as [Buffer];
-    const response = decode(message);
+    return message;
+  } finally {
+    socket.close();
+  }
+}
+
+/** Returns the response code, the flags and each section, in a form that ignores order and SOA serials. */
+async function ask(port: number, name: string, type: string, hasEdns = true): Promise<string> {
+  try {
+    const response = decode(await exchange(port, name, type, hasEdns));
+    // The records that fit into a truncated answer depend on how they were shuffled.
+    if (response.flag_tc) return `${response.flags?.toString(16)} truncated`;
     const text = (records: Answer[] = []) =>
       records
         .flatMap((each) =>
@@ -199,8 +227,6 @@ async function ask(port: number, name: string, type: string): Promise<string> {
     ].join(' | ');
   } catch (error) {
     return String(error);
-  } finally {
-    socket.close();
   }
 }
 
@@ -240,7 +266,9 @@ test(`at most ${DIFFERENT_MAX} of ${QUERIES} generated queries get another answe
   });
 
   const [theirs, ours, upstream] = [await freePort(), await freePort(), await freePort()];
-  run(running.signal, lab, [COREDNS], 'upstream', upstreamCorefile(upstream));
+  const zoneFile = join(lab.home, 'zone');
+  writeFileSync(zoneFile, ZONE);
+  run(running.signal, lab, [COREDNS], 'upstream', upstreamCorefile(upstream, zoneFile));
   const context = (await lab.kubectlOk(['config', 'current-context'])).trim();
   const access = `${lab.kubeconfig} ${context}`;
   run(running.signal, lab, [COREDNS], 'theirs', corefile(theirs, upstream, access));
@@ -260,16 +288,43 @@ test(`at most ${DIFFERENT_MAX} of ${QUERIES} generated queries get another answe
       500,
     );
 
+  for (const [name, type, count] of [
+    ['login.zone.test', 'A', 8],
+    ['mail.zone.test', 'MX', 12],
+    ['printer.zone.test', 'PTR', 1],
+    ['missing.zone.test', 'A', 0],
+  ] as const) {
+    const [expected, actual] = [
+      await exchange(theirs, name, type, false),
+      await exchange(ours, name, type, false),
+    ];
+    t.diagnostic(`${type} ${name} without EDNS: ${actual.length} bytes, and ${expected.length} from CoreDNS`);
+    assert.equal(decode(actual).answers?.length, count, name);
+    assert.equal(await ask(ours, name, type, false), await ask(theirs, name, type, false));
+    assert.ok(actual.length <= expected.length, name);
+    if (type === 'PTR')
+      assert.ok(
+        [expected, actual].every(
+          (message) => message.includes('\x0aMy.Printer') || message.includes('\x0amy.printer'),
+        ),
+      );
+  }
+
   const different: string[] = [];
   let withRecords = 0;
-  async function compare([name, type]: readonly [string, string]): Promise<void> {
-    const [expected, actual] = await Promise.all([ask(theirs, name, type), ask(ours, name, type)]);
+  async function compare([name, type]: readonly [string, string], hasEdns: boolean): Promise<void> {
+    const [expected, actual] = await Promise.all([
+      ask(theirs, name, type, hasEdns),
+      ask(ours, name, type, hasEdns),
+    ]);
     if (/^\w+ \| \[/.test(expected)) withRecords++;
-    if (actual !== expected) different.push(`${type} ${name}\n  CoreDNS: ${expected}\n  kubelab: ${actual}`);
+    if (actual !== expected)
+      different.push(`${type} ${name}, EDNS ${hasEdns}\n  CoreDNS: ${expected}\n  kubelab: ${actual}`);
   }
   for (let sent = 0; sent < QUERIES; sent += BATCH)
-    await Promise.all(times(BATCH, () => compare(generateQuery(random, objects))));
+    await Promise.all(times(BATCH, (at) => compare(generateQuery(random, objects), at % 2 === 0)));
   t.diagnostic(`seed ${SEED}: ${different.length} of ${QUERIES} answers differ; ${withRecords} have records`);
+  for (const difference of new Set(different)) t.diagnostic(difference);
   assert.ok(withRecords > QUERIES / 5, `only ${withRecords} answers have records`);
   assert.ok(
     different.length <= DIFFERENT_MAX,

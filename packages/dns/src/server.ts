@@ -11,7 +11,9 @@ import {
   type Metrics,
 } from '@kubelab/component-base';
 import { encodeReply, formatError, OPCODE } from './core/fit.ts';
-import { failure, isDomainName, NOTIMP, type Query, type Resolve, SERVFAIL } from './core/query.ts';
+import { readName } from './core/names.ts';
+import { failure, NOTIMP, type Query, type Resolve, SERVFAIL } from './core/query.ts';
+import { HEADER_BYTES } from './core/records.ts';
 import { FrameReader, frame } from './frames.ts';
 
 const PANICS = counter('coredns_panics_total', 'Queries that failed because of a bug in the DNS server.');
@@ -26,7 +28,6 @@ export interface ListenOptions {
 }
 
 const BIND_ATTEMPTS_MAX = 10;
-const HEADER_BYTES = 12;
 const TCP_IDLE_MS = 10_000;
 const TCP_CONNECTIONS_MAX = 256;
 
@@ -105,11 +106,12 @@ export class DnsListener {
     try {
       const packet = decode(Buffer.from(message));
       if (packet.type !== 'query') return undefined;
-      const { name = '.', type = '' } = packet.questions?.[0] ?? {};
+      const [question] = packet.questions ?? [];
+      if (question !== undefined) question.name = readName(Buffer.from(message), HEADER_BYTES).name;
+      const { name = '.', type = '' } = question ?? {};
       query = { packet, bytes: message.length, name, type, transport, client, port, depth: 0 };
       if (((packet.flags ?? 0) & OPCODE) !== 0) return encodeReply(query, failure(NOTIMP));
-      // A label that contains a dot, or is not UTF-8, cannot be encoded again as it was.
-      if (packet.questions?.length !== 1 || !isDomainName(name)) return formatError(message);
+      if (packet.questions?.length !== 1) return formatError(message);
     } catch (error) {
       log.debug('failed to decode DNS query', { err: errorMessage(error) });
       return message.length < HEADER_BYTES ? undefined : formatError(message);

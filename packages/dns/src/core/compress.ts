@@ -1,58 +1,61 @@
-const HEADER_BYTES = 12;
-const POINTER = 0xc000;
+import { POINTER } from './names.ts';
+import { FIELDS_BYTES, HEADER_BYTES, namesInData } from './records.ts';
+
 /** A pointer has 14 bits for its offset (RFC 1035 §4.1.4). */
 const PLACES_MAX = 0x3fff;
+/** Only the types of RFC 1035 may have compressed names in their data (RFC 3597 §4). The last of these is MX. */
+const COMPRESSED_TYPE_MAX = 15;
 
 /**
- * Applies DNS name compression to a message, because `dns-packet` writes each name in full. In each owner name, a suffix that appeared
- * earlier is replaced with a pointer. Twenty addresses for one name then fit into a 512-byte datagram. Names in record data are not
- * compressed.
+ * Applies DNS name compression to a message whose names are written in full: a suffix that appeared earlier is
+ * replaced with a pointer. Twenty addresses, or a long chain of CNAMEs, then fit into a 512-byte datagram.
  */
-export function compressNames(message: Uint8Array): Uint8Array {
-  const view = new DataView(message.buffer, message.byteOffset, message.byteLength);
-  const out = new Uint8Array(message.length);
-  out.set(message.subarray(0, HEADER_BYTES));
+export function compressNames(message: Buffer): Uint8Array {
+  const out = Buffer.alloc(message.length);
   const places = new Map<string, number>();
-  let read = HEADER_BYTES;
-  let written = HEADER_BYTES;
+  let read = 0;
+  let written = 0;
 
   const copy = (length: number) => {
-    out.set(message.subarray(read, read + length), written);
+    message.copy(out, written, read, read + length);
     read += length;
     written += length;
   };
-  const copyName = () => {
-    while (message[read] !== 0) {
+  const copyName = (mayPoint = true) => {
+    let end = read;
+    while (message.readUInt8(end) !== 0) end += 1 + message.readUInt8(end);
+    while (read < end) {
       // Labels are compared as bytes, so a name in a different letter case just stays uncompressed.
-      const ending = nameKey(message, read);
-      const place = places.get(ending.key);
-      if (place !== undefined) {
-        out[written] = (POINTER | place) >> 8;
-        out[written + 1] = place & 0xff;
-        written += 2;
-        read = ending.next;
+      const ending = message.toString('latin1', read, end);
+      const place = places.get(ending);
+      if (place !== undefined && mayPoint) {
+        written = out.writeUInt16BE(POINTER | place, written);
+        read = end + 1;
         return;
       }
-      if (written <= PLACES_MAX) places.set(ending.key, written);
-      copy(1 + (message[read] ?? 0));
+      if (written <= PLACES_MAX) places.set(ending, written);
+      copy(1 + message.readUInt8(read));
     }
     copy(1);
   };
+  const copyRecord = () => {
+    copyName();
+    const [offset, count] = namesInData(message, read);
+    const mayPoint = message.readUInt16BE(read) <= COMPRESSED_TYPE_MAX;
+    const end = read + FIELDS_BYTES + message.readUInt16BE(read + 8);
+    const data = written + FIELDS_BYTES;
 
-  for (let left = view.getUint16(4); left > 0; left--) {
+    copy(FIELDS_BYTES + offset);
+    for (let left = count; left > 0; left--) copyName(mayPoint);
+    copy(end - read);
+    out.writeUInt16BE(written - data, data - 2);
+  };
+
+  copy(HEADER_BYTES);
+  for (let left = message.readUInt16BE(4); left > 0; left--) {
     copyName();
     copy(4);
   }
-  for (let left = view.getUint16(6) + view.getUint16(8) + view.getUint16(10); left > 0; left--) {
-    copyName();
-    copy(10 + view.getUint16(read + 8));
-  }
+  while (read < message.length) copyRecord();
   return out.subarray(0, written);
-}
-
-/** Reads a DNS name from offset `start` to its end. Returns its labels as one string, and the offset that follows the name. */
-function nameKey(message: Uint8Array, start: number): { key: string; next: number } {
-  let next = start;
-  while ((message[next] ?? 0) !== 0) next += 1 + (message[next] ?? 0);
-  return { key: Buffer.from(message.subarray(start, next)).toString('latin1'), next: next + 1 };
 }

@@ -1,6 +1,7 @@
 import { CHECKING_DISABLED, DNSSEC_OK, encode, RECURSION_DESIRED, TRUNCATED_RESPONSE } from 'dns-packet';
 import { compressNames } from './compress.ts';
 import { ednsOf, FORMERR, type Query, type Reply } from './query.ts';
+import { encodeWithQuestion, HEADER_BYTES, recordBytes } from './records.ts';
 
 /** The size of a datagram without EDNS (RFC 1035 §4.2.1). */
 const UDP_BYTES = 512;
@@ -53,22 +54,23 @@ function encodeWhole({ packet }: Query, { code, flags, answers, authorities, add
     flags: asked.flags & DNSSEC_OK,
     options: asked.options.filter(({ code: option }: { code: number }) => option === COOKIE).slice(0, 1),
   }));
-  return compressNames(
-    encode({
-      type: 'response',
-      id: packet.id ?? 0,
-      flags: ((packet.flags ?? 0) & (OPCODE | RECURSION_DESIRED | CHECKING_DISABLED)) | flags | code,
-      questions: packet.questions?.slice(0, 1) ?? [],
-      answers: [...answers],
-      authorities: [...authorities],
-      additionals: [...additionals, ...edns],
-    }),
-  );
+  const head = encodeWithQuestion({
+    type: 'response',
+    id: packet.id ?? 0,
+    flags: ((packet.flags ?? 0) & (OPCODE | RECURSION_DESIRED | CHECKING_DISABLED)) | flags | code,
+    questions: packet.questions?.slice(0, 1) ?? [],
+  });
+  for (const [at, count] of [answers.length, authorities.length, additionals.length + edns.length].entries())
+    head.writeUInt16BE(count, 6 + 2 * at);
+
+  const records = [...answers, ...authorities, ...additionals].map(recordBytes);
+  const options = encode({ additionals: edns }).subarray(HEADER_BYTES);
+  return compressNames(Buffer.concat([head, ...records, options]));
 }
 
 /** Builds the FORMERR response to an unparsable message from that message's header (RFC 1035 §4.1.1). */
 export function formatError(message: Uint8Array): Uint8Array {
-  const header = Uint8Array.from(message.subarray(0, 12));
+  const header = Uint8Array.from(message.subarray(0, HEADER_BYTES));
   header[2] = 0x80 | ((header[2] ?? 0) & 0x79);
   header[3] = FORMERR;
   return header.fill(0, 4);

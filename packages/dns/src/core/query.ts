@@ -1,5 +1,6 @@
-/** A query and its reply, as the plugins see them. Names have no trailing dot, and the root is `.`. */
+/** A query and its reply, as the plugins see them. Names have no trailing dot, the root is `.`, and `names.ts` has their escapes. */
 import { type Answer, AUTHORITATIVE_ANSWER, type OptAnswer, type Packet } from 'dns-packet';
+import { escaped } from './names.ts';
 
 export interface Query {
   /** The message as the client sent it. */
@@ -77,13 +78,7 @@ export function ednsOf({ additionals }: Packet): OptAnswer | undefined {
 export const absolute = (name: string): string => name.toLowerCase().replace(/\.?$/, '.');
 export const relative = (name: string): string => name.replace(/(?<=.)\.$/, '');
 
-/** Whether the name fits into a message. */
-export function isDomainName(name: string): boolean {
-  const isLabel = (label: string) => label !== '' && Buffer.byteLength(label) <= 63;
-  return name === '.' || (Buffer.byteLength(name) <= 253 && name.split('.').every(isLabel));
-}
-
 /** Escapes a name for the log, because it may contain any byte, including a line break. */
 export function printable(name: string): string {
-  return absolute(name).replaceAll(/[^!-~]/g, (char) => `\\${String(char.charCodeAt(0)).padStart(3, '0')}`);
+  return absolute(name).replaceAll(/[^!-~]/g, escaped);
 }

@@ -1,6 +1,7 @@
 /** Parses a resource record in the syntax of zone files (RFC 1035 §5.1). Pure. */
 import { ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
-import { isDomainName, relative, type ResourceRecord } from './query.ts';
+import { isDomainName } from './names.ts';
+import { relative, type ResourceRecord } from './query.ts';
 
 const DEFAULT_TTL = 3600;
 

@@ -5,13 +5,23 @@ import { counter, histogram } from '@kubelab/component-base';
 import {
   AUTHENTIC_DATA,
   CHECKING_DISABLED,
-  decode,
   DNSSEC_OK,
-  encode,
   type Packet,
   RECURSION_DESIRED,
+  TRUNCATED_RESPONSE,
 } from 'dns-packet';
-import { codeName, ednsOf, failure, type Query, REFUSED, type Reply, SERVFAIL } from '../core/query.ts';
+import {
+  codeName,
+  ednsOf,
+  failure,
+  FORMERR,
+  NOTIMP,
+  type Query,
+  REFUSED,
+  type Reply,
+  SERVFAIL,
+} from '../core/query.ts';
+import { encodeWithQuestion, readSections } from '../core/records.ts';
 import { domainOf, integerOf, optionOf, optionsOf } from '../core/server-blocks.ts';
 import { serverWithPort, Upstream } from '../upstream.ts';
 import type { Plugin, Setup } from './plugin.ts';
@@ -60,30 +70,27 @@ async function ruleOf(line: Line, setup: Setup) {
 
   async function exchange(packet: Packet, transport: Query['transport']): Promise<Reply> {
     const startMs = clock.monotonic();
-    const found = await upstream.ask(encode({ ...packet, id: random.int(2 ** 16) }), transport);
+    const found = await upstream.ask(encodeWithQuestion({ ...packet, id: random.int(2 ** 16) }), transport);
     if (found === undefined) return failure(SERVFAIL, 'no upstream server answered');
-    let response: ReturnType<typeof decode>;
+    const flags = found.message.readUInt16BE(2);
+    const code = flags & 0xf;
+    const labels = { proxy_name: 'forward', to: serverWithPort(found.server), rcode: codeName(code) };
+    metrics.observe(DURATION, labels, (clock.monotonic() - startMs) / 1000);
+
+    // A server that does not implement EDNS rejects the query (RFC 6891 §7).
+    if ((code === FORMERR || code === NOTIMP) && ednsOf(packet) !== undefined)
+      return exchange({ ...packet, additionals: [] }, transport);
+    if ((flags & TRUNCATED_RESPONSE) !== 0 && transport === 'udp') {
+      const whole = await exchange(packet, 'tcp');
+      if (whole.error === undefined) return whole;
+    }
+
     try {
-      response = decode(Buffer.from(found.message));
+      return { code, flags: flags & REPLY_FLAGS, ...readSections(found.message) };
     } catch {
       // The client is told with SERVFAIL, and the `errors` plugin logs the cause.
       return failure(SERVFAIL, `invalid response from ${found.server}`);
     }
-    const { flags = 0, answers = [], authorities = [], additionals = [] } = response;
-    const labels = { proxy_name: 'forward', to: serverWithPort(found.server), rcode: codeName(flags & 0xf) };
-    metrics.observe(DURATION, labels, (clock.monotonic() - startMs) / 1000);
-    if (response.flag_tc && transport === 'udp') {
-      const whole = await exchange(packet, 'tcp');
-      if (whole.error === undefined) return whole;
-    }
-    const records = (section: typeof answers) => section.filter((record) => record.type !== 'OPT');
-    return {
-      code: flags & 0xf,
-      flags: flags & REPLY_FLAGS,
-      answers: records(answers),
-      authorities: records(authorities),
-      additionals: records(additionals),
-    };
   }
 
   function ask(query: Query): Reply | Promise<Reply> {
@@ -103,7 +110,10 @@ async function ruleOf(line: Line, setup: Setup) {
   return { ask, covers: (name: string) => domainOf(name, domains) && !domainOf(name, excepted) };
 }
 
-/** Leaves out the client's EDNS options, such as its cookie, because the reply may be shared and cached. */
+/**
+ * Uses EDNS only if the client does. Leaves out the client's EDNS options, such as its cookie, because the reply
+ * may be shared and cached.
+ */
 function upstreamQuery({ packet, name, type }: Query): Packet {
   const [question] = packet.questions ?? [];
   const isSecure = ednsOf(packet)?.flag_do === true;
@@ -118,6 +128,6 @@ function upstreamQuery({ packet, name, type }: Query): Packet {
     type: 'query',
     flags: (packet.flags ?? 0) & (RECURSION_DESIRED | AUTHENTIC_DATA | CHECKING_DISABLED),
     questions: [{ ...question, name, type: type as 'A' }],
-    additionals: [{ ...edns, type: 'OPT', name: '.', flags: isSecure ? DNSSEC_OK : 0 }],
+    additionals: ednsOf(packet) ? [{ ...edns, type: 'OPT', name: '.', flags: isSecure ? DNSSEC_OK : 0 }] : [],
   };
 }

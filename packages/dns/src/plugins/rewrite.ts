@@ -1,14 +1,15 @@
 import { rewriteRule } from '@kubelab/api/corefile-check';
+import { isDomainName } from '../core/names.ts';
 import {
   absolute,
   failure,
-  isDomainName,
   mapSections,
   printable,
   relative,
   type ResourceRecord,
   SERVFAIL,
 } from '../core/query.ts';
+import { targetOf, withTarget } from '../core/records.ts';
 import { goRegExp } from '../core/server-blocks.ts';
 import type { Plugin } from './plugin.ts';
 
@@ -107,11 +108,6 @@ function rewritten(record: ResourceRecord, { part, rename }: AnswerRule): Resour
     return isDomainName(changed) ? changed : name;
   };
   if (part === 'name') return { ...record, name: change(record.name) };
-  if (record.type === 'SRV')
-    return { ...record, data: { ...record.data, target: change(record.data.target) } };
-  if (record.type === 'MX')
-    return { ...record, data: { ...record.data, exchange: change(record.data.exchange) } };
-  if (record.type === 'CNAME' || record.type === 'PTR' || record.type === 'NS')
-    return { ...record, data: change(record.data) };
-  return record;
+  const target = targetOf(record);
+  return target === undefined ? record : withTarget(record, change(target));
 }
