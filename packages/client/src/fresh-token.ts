@@ -31,14 +31,17 @@ export interface ExecCredential {
   readonly expirationTimestamp?: string;
 }
 
+/** Returns a cached credential. After `expire`, the next call gets a new one. */
+export type Cached<T> = (() => Promise<T>) & { readonly expire: () => void };
+
 /**
  * Returns a function that reads the token from `file` and caches it for a minute. If the file can no longer be read, the last token is
  * used.
  */
-export function tokenOfFile(file: string, clock: Clock): () => Promise<string | undefined> {
+export function tokenOfFile(file: string, clock: Clock): Cached<string | undefined> {
   let token: string | undefined;
   let untilMs = -Infinity;
-  return async () => {
+  const read = async () => {
     if (clock.monotonic() < untilMs) return token;
     untilMs = clock.monotonic() + FILE_TTL_MS;
     try {
@@ -48,6 +51,7 @@ export function tokenOfFile(file: string, clock: Clock): () => Promise<string | 
     }
     return token;
   };
+  return Object.assign(read, { expire: () => void (untilMs = -Infinity) });
 }
 
 /**
@@ -57,16 +61,17 @@ export function tokenOfFile(file: string, clock: Clock): () => Promise<string | 
 export function credentialOfProgram(
   exec: ExecConfig,
   { folder, cluster, clock }: { readonly folder: string; readonly cluster: object; readonly clock: Clock },
-): () => Promise<ExecCredential> {
+): Cached<ExecCredential> {
   let running: Promise<ExecCredential> | undefined;
   let known: ExecCredential | undefined;
-  return async () => {
+  const get = async () => {
     const expires = known?.expirationTimestamp;
     if (known !== undefined && (expires === undefined || Date.parse(expires) - EARLY_MS > clock.now()))
       return known;
     running ??= run(exec, folder, cluster).finally(() => (running = undefined));
     return (known = await running);
   };
+  return Object.assign(get, { expire: () => void (known = undefined) });
 }
 
 async function run(exec: ExecConfig, folder: string, cluster: object): Promise<ExecCredential> {

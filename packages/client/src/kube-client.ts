@@ -1,5 +1,13 @@
-import { apiErrorFrom, isStatus, type KubeList, type KubeObject, type ResourceType } from '@kubelab/api';
-import { must } from '@kubelab/component-base';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  apiErrorFrom,
+  errors,
+  isStatus,
+  type KubeList,
+  type KubeObject,
+  type ResourceType,
+} from '@kubelab/api';
+import { errorMessage, must } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { KubeApiClient } from '@kubelab/rpc/client';
 import type { KubeVerb } from '@kubelab/rpc/kube-api';
@@ -64,7 +72,14 @@ export interface ClientGroup {
 export function createClientGroup(config: ClientConfig, deps: RuntimeDeps): ClientGroup {
   const servers = new Servers(config.servers, deps.clock, deps.random);
   const connections = new Map<string, KubeApiClient>();
-  const anonymous = { ...config, cert: undefined, key: undefined, token: undefined, headers: undefined };
+  const anonymous = {
+    ...config,
+    cert: undefined,
+    key: undefined,
+    freshCertificate: undefined,
+    token: undefined,
+    headers: undefined,
+  };
   return {
     own: clientOn({ servers }, config, deps),
     withToken: (token) => clientOn({ servers, connections }, { ...anonymous, ...token }, deps),
@@ -81,6 +96,14 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
   const transports = new Map<string, Promise<Transport>>();
   let runningCalls = 0;
   let hasEnded = false;
+  let identity: Pick<ClientConfig, 'cert' | 'key'> = { cert: config.cert, key: config.key };
+  // The source of tokens may be down. That must be an API error, because watches take any other for a bug.
+  const freshToken =
+    config.freshToken &&
+    (async () =>
+      config.freshToken?.().catch((error: unknown) => {
+        throw errors.serviceUnavailable(errorMessage(error));
+      }));
   const fieldManager = config.userAgent.split('/')[0]?.slice(0, FIELD_MANAGER_MAX);
   const reserveToken = config.rateLimit && tokenBucket(config.rateLimit, clock);
   let closing = new AbortController();
@@ -147,8 +170,7 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
       closing = new AbortController();
       hasEnded ||= isFinal;
       spreading.abort();
-      for (const transport of transports.values()) void transport.then((open) => open.close());
-      transports.clear();
+      closeTransports();
     },
   };
 
@@ -177,7 +199,7 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
         for (const warning of response.warnings) log.warn('api server warning', { path, warning });
       return (response.body.length === 0 ? undefined : JSON.parse(textOf(response.body))) as R;
     } catch (error) {
-      if (isStatus(error, 'Unauthorized')) config.onUnauthorized?.();
+      if (isStatus(error, 'Unauthorized')) await renewCredentials();
       throw error;
     } finally {
       runningCalls--;
@@ -208,7 +230,7 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
         else yield { type: frame.type, object: nameKind(type, frame.object as T) };
       }
     } catch (error) {
-      if (isStatus(error, 'Unauthorized')) config.onUnauthorized?.();
+      if (isStatus(error, 'Unauthorized')) await renewCredentials();
       // CLIENT-3
       const asksForRetry = isStatus(error, 'ServiceUnavailable') && error.retryAfterSeconds !== undefined;
       if (error instanceof TransportError || asksForRetry) servers.failed(server, error, lost);
@@ -220,6 +242,21 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
         cause: lost.reason,
       });
     }
+  }
+
+  /** Discards rejected credentials. A connection keeps its certificate, so a new one needs new connections. */
+  async function renewCredentials(): Promise<void> {
+    config.onUnauthorized?.();
+    const fresh = await config.freshCertificate?.().catch(harmless('the caller gets the rejection'));
+    if (fresh === undefined || isDeepStrictEqual(fresh, identity)) return;
+
+    identity = fresh;
+    closeTransports();
+  }
+
+  function closeTransports(): void {
+    for (const transport of transports.values()) void transport.then((open) => open.close());
+    transports.clear();
   }
 
   async function isReady(server: Server): Promise<boolean> {
@@ -247,7 +284,11 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
     if (hasEnded) return Promise.reject(new Error(CLOSED));
     let transport = transports.get(server.url);
     if (transport === undefined) {
-      transport = openTransport(server.url, config, { dial: deps.dial, connections });
+      transport = openTransport(
+        server.url,
+        { ...config, ...identity, freshToken },
+        { dial: deps.dial, connections },
+      );
       transports.set(server.url, transport);
     }
     return transport;

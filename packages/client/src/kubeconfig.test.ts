@@ -1,8 +1,16 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, test } from 'node:test';
+import type { TLSSocket } from 'node:tls';
+import { errors } from '@kubelab/api';
+import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
+import { createAuthority, issueCertificate } from '@kubelab/pki';
+import { createClient } from './kube-client.ts';
 import { loadKubeconfig } from './kubeconfig.ts';
 
 const folder = await mkdtemp(path.join(tmpdir(), 'kubeconfig-'));
@@ -65,6 +73,49 @@ test('an exec plugin provides the token, and runs again when the token has expir
   assert.equal(await config.freshToken?.(), 't2');
   const missing = `exec: {apiVersion: ${version}, command: no-such-program, installHint: install it}`;
   await assert.rejects(load(yaml('server: "https://x"', missing)), /no-such-program not found\ninstall it/);
+});
+
+test('a token file is read again after its token was rejected', async () => {
+  await writeFile(path.join(folder, 'token'), 'old');
+  const config = await load(yaml('server: "https://x"', 'tokenFile: token'));
+  await writeFile(path.join(folder, 'token'), 'new');
+  assert.equal(await config.freshToken?.(), 'old');
+
+  config.onUnauthorized?.();
+  assert.equal(await config.freshToken?.(), 'new');
+});
+
+test('a client connects with the new certificate in its files after the old one was rejected', async (t) => {
+  const ca = await createAuthority('ca', Date.now());
+  const issue = (commonName: string) =>
+    issueCertificate(
+      ca,
+      { commonName, ipAddresses: ['127.0.0.1'], usages: ['client', 'server'] },
+      Date.now(),
+    );
+  const tls = { ...(await issue('server')), ca: ca.cert, requestCert: true };
+  const server = createServer(tls, (request, response) => {
+    const isValid = (request.socket as TLSSocket).getPeerCertificate().subject.CN === 'new';
+    response.writeHead(isValid ? 200 : 401).end(JSON.stringify(isValid ? {} : errors.unauthorized().status));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+
+  const [old, renewed] = [await issue('old'), await issue('new')];
+  await writeFile(path.join(folder, 'me.crt'), old.cert);
+  await writeFile(path.join(folder, 'me.key'), old.key);
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const cluster = `server: "${url}", certificate-authority-data: ${b64(ca.cert)}`;
+  const config = await load(yaml(cluster, 'client-certificate: me.crt, client-key: me.key'));
+  const client = createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
+  t.after(() => client.close());
+
+  // A key that does not match the certificate yet is not used.
+  await writeFile(path.join(folder, 'me.key'), renewed.key);
+  await assert.rejects(client.raw('get', '/version'), /Unauthorized/);
+  await writeFile(path.join(folder, 'me.crt'), renewed.cert);
+  await assert.rejects(client.raw('get', '/version'), /Unauthorized/);
+  assert.deepEqual(await client.raw('get', '/version'), {});
 });
 
 test("a kubeconfig user's as, as-groups and as-user-extra fields become Impersonate-* headers", async () => {

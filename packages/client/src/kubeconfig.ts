@@ -1,8 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { createSecureContext } from 'node:tls';
 import { realClock } from '@kubelab/component-base';
 import { readConfigFile } from './config-file.ts';
-import { credentialOfProgram, type ExecConfig, tokenOfFile } from './fresh-token.ts';
+import { credentialOfProgram, type ExecConfig, type ExecCredential, tokenOfFile } from './fresh-token.ts';
 import type { ClientConfig } from './types.ts';
 
 interface Cluster {
@@ -82,7 +83,6 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
     user.exec === undefined
       ? undefined
       : credentialOfProgram(user.exec, { folder, cluster: execCluster, clock: realClock });
-  // Fetch the exec plugin's client certificate only once, because long-lived connections keep using that certificate.
   const first = await credentialOf?.();
   const tokenFile = user.tokenFile === undefined ? undefined : path.resolve(folder, user.tokenFile);
   const ofFile =
@@ -92,13 +92,28 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
   const headers = impersonation(user);
   if (headers !== undefined && servers.some((server) => !server.startsWith('https:')))
     throw wrong('impersonation ("as") requires an https:// server');
+
+  const readIdentity = async (credential: ExecCredential | undefined) => ({
+    cert:
+      (await dataOrFile(user['client-certificate-data'], user['client-certificate'])) ??
+      credential?.clientCertificateData,
+    key: (await dataOrFile(user['client-key-data'], user['client-key'])) ?? credential?.clientKeyData,
+  });
+  const freshCertificate = async () => {
+    const identity = await readIdentity(await credentialOf?.());
+    // This throws while only one of the two files has been replaced.
+    createSecureContext(identity);
+    return identity;
+  };
+  const canRotate = user['client-certificate'] !== undefined || first?.clientCertificateData !== undefined;
+  const onUnauthorized = (ofFile ?? credentialOf)?.expire;
+
   return {
     servers,
     ca,
-    cert:
-      (await dataOrFile(user['client-certificate-data'], user['client-certificate'])) ??
-      first?.clientCertificateData,
-    key: (await dataOrFile(user['client-key-data'], user['client-key'])) ?? first?.clientKeyData,
+    ...(await readIdentity(first)),
+    ...(canRotate && { freshCertificate }),
+    ...(onUnauthorized && { onUnauthorized }),
     token: user.token ?? idToken ?? first?.token ?? (await ofFile?.()),
     ...(freshToken === undefined ? {} : { freshToken }),
     ...(headers === undefined ? {} : { headers }),
@@ -126,6 +141,7 @@ export async function inClusterConfig(
     servers: [`https://${host.includes(':') ? `[${host}]` : host}:${port}`],
     token: await freshToken(),
     freshToken,
+    onUnauthorized: freshToken.expire,
     ca: await readFile(`${SERVICE_ACCOUNT}/ca.crt`),
     userAgent,
   };

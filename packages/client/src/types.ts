@@ -263,6 +263,8 @@ export interface ClientConfig {
   readonly freshToken?: (() => Promise<string | undefined>) | undefined;
   /** Called when a server rejects the credentials, so that `freshToken` can stop returning that token. */
   readonly onUnauthorized?: (() => void) | undefined;
+  /** Returns the current client certificate and its key. It is called after a server has rejected the last one. */
+  readonly freshCertificate?: (() => Promise<Pick<ClientConfig, 'cert' | 'key'>>) | undefined;
   /** Extra headers such as `Impersonate-User`. REST only. */
   readonly headers?: Readonly<Record<string, string | string[]>> | undefined;
   /** The name to verify in the server's certificate, if it is not the host of the URL. */

@@ -289,6 +289,17 @@ for (const [name, open] of [
       await eventually('the watch is closed', () => wire.watchCount() === 0);
     });
 
+    test('a watch fails with an API error if no token can be obtained', async (t) => {
+      const freshToken = () => Promise.reject(new Error('the plugin failed'));
+      const without = createClient({ servers: [wire.url], userAgent: 'tester/1', freshToken }, deps);
+      t.after(() => without.close());
+
+      await assert.rejects(
+        Readable.from(without.watch(ConfigMap)).toArray(),
+        (error) => isStatus(error, 'ServiceUnavailable') && error.message === 'the plugin failed',
+      );
+    });
+
     test('when a server crashes, its watches fail with TransportError and the client switches to another server', async () => {
       const [first, second] = [await open(), await open()];
       const pair = createClient({ servers: [first.url, second.url], userAgent: 'tester/1' }, deps);
