@@ -6,7 +6,7 @@ import { after, suite, test } from 'node:test';
 import { CertificateSigningRequest } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { Metrics, realClock, seededRandom, silentLogger } from '@kubelab/component-base';
-import { eventually, metricValue } from '@kubelab/component-base/testing';
+import { eventually, FakeClock, metricValue } from '@kubelab/component-base/testing';
 import { createAuthority } from '@kubelab/pki';
 import { signCertificateRequest } from '@kubelab/pki/certificate-request';
 import { type CertificateFile, readCertificateFile } from './certificate-file.ts';
@@ -63,4 +63,23 @@ suite('kubelet certificates', async () => {
     assert.ok(ttl !== undefined && ttl <= 1, String(ttl));
     assert.notEqual(issued[0]?.pem, issued[1]?.pem);
   });
+});
+
+test('a certificate that became due while the machine slept is renewed within a minute', async (t) => {
+  const clock = new FakeClock();
+  const yearMs = 365 * 86_400_000;
+  const certificateFrom = (notBeforeMs: number) =>
+    ({ path: '', pem: '', subject: '', notBeforeMs, notAfterMs: notBeforeMs + yearMs }) as const;
+  const stopper = new AbortController();
+  t.after(() => stopper.abort());
+  const onRenewed = t.mock.fn();
+  const request = async () => certificateFrom(clock.now());
+  const deps = { clock, log: silentLogger, random: seededRandom(1), metrics: new Metrics() };
+  void rotate({ ...deps, what: 'client', request, onRenewed }, certificateFrom(clock.now()), stopper.signal);
+
+  const wokeMs = clock.now() + 0.95 * yearMs;
+  t.mock.method(clock, 'now', () => wokeMs);
+  await clock.advance(60_000);
+
+  assert.equal(onRenewed.mock.callCount(), 1);
 });

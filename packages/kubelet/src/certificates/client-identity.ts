@@ -58,7 +58,7 @@ async function clientIdentity(context: Context, wanted: WantedCertificate): Prom
 }
 
 function withCertificate(config: ClientConfig, { pem }: CertificateFile): ClientConfig {
-  return { ...config, cert: pem, key: pem, token: undefined };
+  return { ...config, cert: pem, key: pem, token: undefined, freshCertificate: undefined };
 }
 
 async function bootstrap(context: Context, wanted: WantedCertificate, file: string): Promise<void> {

@@ -1,4 +1,4 @@
-import { counter, errorMessage, gauge, TIMER_MS_MAX } from '@kubelab/component-base';
+import { counter, errorMessage, gauge } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
 import type { CertificateFile } from './certificate-file.ts';
@@ -29,6 +29,8 @@ const METRICS = {
   },
 };
 
+/** Timers stand still while a laptop sleeps, so the wall clock is read again at this interval. */
+const CHECK_MS = 60_000;
 const RETRY_MS_MIN = 2000;
 const RETRY_MS_MAX = 10 * 60_000;
 
@@ -50,7 +52,7 @@ export async function rotate(
     const dueMs =
       current === undefined ? 0 : renewalMs(current.notBeforeMs, current.notAfterMs, random.float());
     try {
-      while (clock.now() < dueMs) await clock.sleep(Math.min(dueMs - clock.now(), TIMER_MS_MAX), signal);
+      while (clock.now() < dueMs) await clock.sleep(Math.min(dueMs - clock.now(), CHECK_MS), signal);
       current = await options.request();
       retryMs = RETRY_MS_MIN;
       log.info('certificate issued', { what, until: new Date(current.notAfterMs).toISOString() });

@@ -15,12 +15,12 @@ export async function findImageSources(flags: KubeletFlags): Promise<ImageSource
   const sources = folder === undefined ? [] : [folderSource(folder)];
   if (endpoint === undefined) return sources;
   const read = (path = '') => readFile(path, 'utf8');
-  const [ca, cert, key] = await Promise.all([
-    read(flags['images-ca-file']),
-    read(flags['images-client-cert']),
-    read(flags['images-client-key']),
-  ]);
-  return [await serverSource({ endpoint, ca, cert, key }), ...sources];
+  const identity = async () => ({
+    cert: await read(flags['images-client-cert']),
+    key: await read(flags['images-client-key']),
+  });
+  const ca = await read(flags['images-ca-file']);
+  return [await serverSource({ endpoint, ca, ...(await identity()), identity }), ...sources];
 }
 
 /** Returns a source that reads archives from a folder. Each archive is named `<image>.tar`, with `/` and `:` replaced by `_`. */
@@ -46,6 +46,8 @@ export interface ImageServerOptions {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
+  /** Returns the current certificate and key for each request, if the kubelet renews them. */
+  readonly identity?: () => Promise<{ readonly cert: string; readonly key: string }>;
 }
 
 const LOOK_UP_TIMEOUT_MS = 10_000;
@@ -60,7 +62,7 @@ const BODY_BYTES_MAX = 64 * 1024;
 export async function serverSource(options: ImageServerOptions): Promise<ImageSource> {
   const https = await import('node:https');
   const { ca, cert, key, endpoint } = options;
-  const agent = new https.Agent({ ca, cert, key, keepAlive: true, maxSockets: 4, lookup: lookupOnce });
+  const agent = new https.Agent({ ca, keepAlive: true, maxSockets: 4, lookup: lookupOnce });
   return {
     name: endpoint,
     lookUp: (image, scope) => ask<ImageCopy>('inspect', image, scope),
@@ -85,7 +87,7 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
     return JSON.parse(text) as T;
   }
 
-  function get(
+  async function get(
     what: 'inspect' | 'origin' | 'save',
     image: string,
     scope: ImageScope | undefined,
@@ -94,8 +96,10 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
     const url = new URL(`/v1/images/${what}?name=${encodeURIComponent(withTag(image))}`, endpoint);
     if (scope === 'loaded') url.searchParams.set('scope', scope);
     const timeout = what === 'inspect' ? LOOK_UP_TIMEOUT_MS : ARCHIVE_TIMEOUT_MS;
+    // The agent keeps separate connections for each certificate.
+    const identity = (await options.identity?.()) ?? { cert, key };
     return new Promise((resolve, reject) => {
-      const request = https.get(url, { agent, timeout }, (response) =>
+      const request = https.get(url, { ...identity, agent, timeout }, (response) =>
         resolve({ code: response.statusCode ?? 0, body: response }),
       );
       request.on('timeout', () => request.destroy(new Error('image server is not responding')));

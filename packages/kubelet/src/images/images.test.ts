@@ -263,6 +263,17 @@ test('the image server is contacted over mutual TLS', async (context) => {
   // The image source must add `:latest`, because a name without a tag would mean all tags of the repository.
   await from.lookUp('web');
   assert.equal(asked.at(-1), 'web:latest');
+
+  // A joined node's kubelet renews its certificate while it runs.
+  let identity = await issueCertificate(
+    ca,
+    { commonName: 'expired', usages: ['client'], validDays: -1 },
+    now,
+  );
+  const renewing = await serverSource({ endpoint, ca: ca.cert, ...identity, identity: async () => identity });
+  await assert.rejects(renewing.lookUp('a:1'));
+  identity = node;
+  assert.deepEqual(await renewing.lookUp('a:1'), { id: 'sha256:7' });
 });
 
 const withSecrets = (...names: string[]): PodObject => ({
