@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { StringDecoder } from 'node:string_decoder';
 import { setTimeout as delay } from 'node:timers/promises';
-import { errorMessage } from '@kubelab/component-base';
+import { type Clock, errorMessage } from '@kubelab/component-base';
 import type { ChannelClient } from '@kubelab/streams';
 import {
   encodeEvent,
@@ -28,7 +28,13 @@ interface OpenStream {
 }
 
 /** Serves one browser tab's WebSocket: its watches, followed logs and terminals, all with the user's own permissions. */
-export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tutor: TutorLink): void {
+export function serveChannel(
+  socket: WebSocket,
+  api: Api,
+  visitor: Visitor,
+  tutor: TutorLink,
+  clock: Clock,
+): void {
   const streams = new Map<number, OpenStream>();
   const tell = (id: number, kind: StreamEvent, text?: string) => {
     if (socket.readyState === socket.OPEN) socket.send(encodeEvent(id, kind, text));
@@ -44,6 +50,8 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tuto
   socket.on('message', (data: Buffer) => {
     const message = parsePageMessage(data.toString('utf8'));
     if (message === undefined) socket.close(1008, 'invalid dashboard message');
+    // The socket can stay open for longer than its cookie is valid.
+    else if (clock.now() >= visitor.untilMs) socket.close(1008, 'the session has expired');
     else handle(message);
   });
 

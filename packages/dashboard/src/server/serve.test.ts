@@ -8,6 +8,7 @@ import { realClock, silentLogger } from '@kubelab/component-base';
 import { makeKey, visitSecret } from '@kubelab/ui-common/access-key';
 import { TUTOR_KEY_HEADER, TUTOR_PATH } from '@kubelab/ui-common/lesson';
 import { WebSocket } from 'ws';
+import { VISIT_VALID_MS } from '../core/visitor.ts';
 import type { Api, ApiRequest } from './api.ts';
 import type { Control } from './control.ts';
 import type { PageBuild } from './page-build.ts';
@@ -184,6 +185,19 @@ suite('the dashboard server', () => {
       [{ origin: base }, /401/],
     ] as const)
       await assert.rejects(once(new WebSocket(`${base}/channel`, { headers }), 'open'), code);
+  });
+
+  test('DASH-1 an open WebSocket takes no requests after its cookie has expired', async (t) => {
+    const socket = new WebSocket(`${base}/channel`, { headers: { cookie: await enter(), origin: base } });
+    await once(socket, 'open');
+    const askedCount = asked.length;
+
+    t.mock.method(realClock, 'now', () => Date.now() + VISIT_VALID_MS);
+    socket.send(JSON.stringify({ id: 1, op: 'read', path: '/k8s/api/v1/secrets' }));
+
+    const [, reason] = (await once(socket, 'close')) as [number, Buffer];
+    assert.equal(String(reason), 'the session has expired');
+    assert.equal(asked.length, askedCount);
   });
 
   test("DASH-5 only the administrator can open a lesson's terminal, and the tutor's WebSocket requires a login key", async (t) => {

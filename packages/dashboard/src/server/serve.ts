@@ -195,7 +195,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
     }
     const [{ WebSocketServer }, { serveChannel }] = await Promise.all([import('ws'), import('./channel.ts')]);
     const accepting = new WebSocketServer({ noServer: true, maxPayload: MESSAGE_BYTES_MAX });
-    accepting.handleUpgrade(request, socket, head, (open) => serveChannel(open, api, visitor, tutor));
+    accepting.handleUpgrade(request, socket, head, (open) => serveChannel(open, api, visitor, tutor, clock));
   }
 
   /**
