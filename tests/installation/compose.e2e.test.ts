@@ -10,7 +10,9 @@ import { eventually, freePort } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { addCompanyFiles, writeFreshClone } from '../support/clone.ts';
 import { failedVisit } from '../../packages/cli/src/demo/visit.ts';
+import { composePlan } from '../../packages/lab/src/compose/plan.ts';
 import { canListen } from '../../packages/lab/src/folder/allocate.ts';
+import { ageCertificates } from '../support/age-certificates.ts';
 import { engineMiscounted, reserveEngine, startEngine } from '../support/engine.ts';
 import { checkControl } from '../support/control.ts';
 import { folderForLogs } from '../support/kept-logs.ts';
@@ -343,6 +345,24 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
       await eventually('the API answers', () => kubectl(...service).catch(() => undefined), 60_000),
       balancerIp,
     );
+  });
+
+  test('docker compose up renews old certificates, and restarts the containers that use them', async () => {
+    const startTimes = async () => {
+      const filter = `--filter=label=com.docker.compose.project=${PROJECT}`;
+      const ids = (await run('docker', ['ps', '--quiet', filter])).trim().split('\n');
+      return (await run('docker', ['inspect', '--format={{.State.StartedAt}}', ...ids])).trim().split('\n');
+    };
+    const before = await startTimes();
+    await ageCertificates(join(folder, 'lab'), composePlan(apiPort), 350);
+    assert.match(await kubelab('status'), /certificates expire on/);
+
+    await composed('up', '-d');
+
+    const after = await startTimes();
+    assert.equal(after.filter((time) => !before.includes(time)).length, before.length);
+    await waysInAnswer('after the renewal');
+    assert.doesNotMatch(await kubelab('status'), /certificates/);
   });
 
   test('down -v leaves no container, network or volume', async (t) => {

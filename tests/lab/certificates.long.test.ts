@@ -1,18 +1,14 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile, rm } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { labPkiPlan } from '@kubelab/lab/folder';
 import type { LabPlan } from '@kubelab/lab/plan';
-import { ensureLabPki } from '@kubelab/pki';
+import { ageCertificates } from '../support/age-certificates.ts';
 import { TestLab } from '../support/lab.ts';
 
-/** Replaces the lab's leaf certificates with ones that were issued this many days ago. */
 async function age({ folder }: TestLab, days: number): Promise<void> {
-  for (const file of await readdir(folder, { recursive: true }))
-    if (/(?<!ca)\.crt$/.test(file)) await rm(join(folder, file));
   const { plan } = JSON.parse(await readFile(join(folder, 'lab.json'), 'utf8')) as { plan: LabPlan };
-  await ensureLabPki(folder, labPkiPlan(plan), Date.now() - days * 86_400_000);
+  await ageCertificates(folder, plan, days);
 }
 
 test('up and start renew old certificates, and two concurrent downs both succeed', {

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { addMissingAddresses, ensureLabPki, labPkiExpiry, type PkiPlan } from './lab-pki.ts';
+import { addMissingAddresses, completeLabPki, ensureLabPki, labPkiExpiry, type PkiPlan } from './lab-pki.ts';
 
 const plan: PkiPlan = {
   lab: 'lab',
@@ -53,6 +53,19 @@ test('leaf certificates that have expired or expire within 90 days are renewed, 
     }
   }
   assert.deepEqual(await lasting(), before);
+});
+
+test('completing a PKI creates missing certificates, and renews none that running members may use', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-pki-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const dayMs = (day: number) => Date.UTC(2030, 0, 1 + day);
+  const endMs = async (path: string) =>
+    new X509Certificate(await readFile(join(folder, path))).validToDate.getTime();
+  await ensureLabPki(folder, plan, dayMs(0));
+  await rm(join(folder, 'pki/members.crt'));
+
+  assert.equal((await completeLabPki(folder, plan, dayMs(400))).leavesMs, dayMs(365));
+  assert.deepEqual([await endMs('pki/admin.crt'), await endMs('pki/members.crt')], [dayMs(365), dayMs(765)]);
 });
 
 test("a member's new address is added to its certificates, which keep their validity period", async (t) => {

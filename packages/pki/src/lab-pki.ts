@@ -80,9 +80,18 @@ export const RENEW_BEFORE_MS = 90 * 86_400_000;
  * signs with.
  */
 export async function ensureLabPki(folder: string, plan: PkiPlan, nowMs: number): Promise<boolean> {
-  const store = new PkiFolder(folder, nowMs, 'write');
+  const store = new PkiFolder(folder, nowMs, 'renew');
   await visitLabPki(store, plan);
   return store.expiry.leavesMs - nowMs < RENEW_BEFORE_MS;
+}
+
+/**
+ * Like `ensureLabPki`, but renews nothing, so members may be running. Returns the earliest expiry times.
+ */
+export async function completeLabPki(folder: string, plan: PkiPlan, nowMs: number): Promise<PkiExpiry> {
+  const store = new PkiFolder(folder, nowMs, 'complete');
+  await visitLabPki(store, plan);
+  return store.expiry;
 }
 
 /**
@@ -239,6 +248,8 @@ function asServer(
   };
 }
 
+type Mode = 'read' | 'complete' | 'renew' | 'addresses';
+
 /** Creates the missing PKI files in a folder. It uses synchronous I/O, so that a large lab does not open thousands of files at once. */
 class PkiFolder {
   /** The earliest expiry among the existing certificates, before any renewal. */
@@ -246,10 +257,12 @@ class PkiFolder {
   hasAddedAddresses = false;
   readonly #folder: string;
   readonly #nowMs: number;
-  readonly #mode: 'read' | 'write' | 'addresses';
+  readonly #mode: Mode;
+  readonly #createsFiles: boolean;
 
-  constructor(folder: string, nowMs: number, mode: 'read' | 'write' | 'addresses') {
+  constructor(folder: string, nowMs: number, mode: Mode) {
     this.#mode = mode;
+    this.#createsFiles = mode === 'complete' || mode === 'renew';
     this.#folder = folder;
     this.#nowMs = nowMs;
   }
@@ -288,7 +301,7 @@ class PkiFolder {
 
   async file(path: string, text: string): Promise<void> {
     // An unchanged file is left alone, because a failed write would truncate it while the lab uses it.
-    if (this.#mode === 'write' && (await this.#read(path)) !== text) this.#write(path, text);
+    if (this.#createsFiles && (await this.#read(path)) !== text) this.#write(path, text);
   }
 
   #write(path: string, text: string): void {
@@ -307,9 +320,10 @@ class PkiFolder {
       // A damaged certificate counts as expired.
       const endMs = attempt(() => new X509Certificate(cert).validToDate.getTime()) ?? 0;
       this.expiry[group] = Math.min(this.expiry[group], endMs);
-      if (group === 'authoritiesMs' || endMs - this.#nowMs >= RENEW_BEFORE_MS) return { cert, key };
+      const isKept = this.#mode === 'complete' ? endMs > 0 : endMs - this.#nowMs >= RENEW_BEFORE_MS;
+      if (group === 'authoritiesMs' || isKept) return { cert, key };
     }
-    return this.#mode === 'write' ? this.#store(path, await make()) : { cert: '', key: '' };
+    return this.#createsFiles ? this.#store(path, await make()) : { cert: '', key: '' };
   }
 
   #store(path: string, made: KeyPair): KeyPair {

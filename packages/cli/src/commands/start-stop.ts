@@ -1,8 +1,9 @@
 import { openLab, requireMembers } from '@kubelab/lab';
 import { listNames } from '@kubelab/lab/plan';
+import { expiryProblem } from '../cluster/certificate-expiry.ts';
 import { defineCommand } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
-import { renewCertificates, startLab, startMembers } from '../operations/start.ts';
+import { startLab, startMembers } from '../operations/start.ts';
 import { stopLab, stopMembers } from '../operations/stop.ts';
 import { memberNames } from '../suggestions.ts';
 import { tell, terminalReporter, warn } from '../terminal.ts';
@@ -21,12 +22,8 @@ export const start = defineCommand({
       return;
     }
     const members = requireMembers(lab.plan, words);
-    const flag = nameFlag(lab.plan);
-    // A lab that an earlier version created may lack certificates that this version needs.
-    if (await renewCertificates(lab, terminalReporter()))
-      warn(
-        `Running nodes and components keep their old certificates until you run "kubelab stop${flag}" and "kubelab start${flag}".`,
-      );
+    const expiring = await expiryProblem(lab);
+    if (expiring !== undefined) warn(`warning: ${expiring}`);
     await startMembers(lab, members);
     tell(`${listNames(members.map(({ name }) => name))} started`);
   },

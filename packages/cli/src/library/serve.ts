@@ -7,7 +7,7 @@ import { load } from '../commands/load.ts';
 import { up } from '../commands/up.ts';
 import { downLab } from '../operations/down.ts';
 import { createSave, type ResetOptions, resetToSave } from '../operations/saves.ts';
-import { renewCertificates, startMembers } from '../operations/start.ts';
+import { startMembers } from '../operations/start.ts';
 import { stopMembers } from '../operations/stop.ts';
 import { gatherView } from '../status/gather.ts';
 import { terminalReporter, warn } from '../terminal.ts';
@@ -34,11 +34,7 @@ function callsOn(name: string) {
     pause: async (member: string) => operate(...(await find(member)), 'pause'),
     resume: async (member: string) => operate(...(await find(member)), 'resume'),
     stop: async (member: string) => stopMembers(...(await find(member))),
-    async start(member: string) {
-      const [lab, members] = await find(member);
-      await renewCertificates(lab, report);
-      await startMembers(lab, members);
-    },
+    start: async (member: string) => startMembers(...(await find(member))),
     load: async (words: readonly string[]) => void (await load.run(['--name', name, ...words])),
     async save(save: string) {
       requireSaveName(save);

@@ -4,6 +4,7 @@ import { inTurns, logFault, type MemberStatus, type OpenLab, operate, setDown } 
 import {
   canListen,
   claimOf,
+  completePki,
   ensurePki,
   flushLab,
   withoutManifests,
@@ -58,6 +59,8 @@ export async function startLab(lab: OpenLab, report: Reporter): Promise<StartedL
 
 /** Starts these members without waiting until they are ready. */
 export async function startMembers(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
+  // A lab that an earlier version created may lack certificates that this version needs.
+  await completePki(lab);
   await operate(lab, members, 'start');
   const nodes = members.filter(({ kind }) => kind === 'node');
   await inTurns(nodes, (node) => setStopping(lab, node, false));
@@ -86,11 +89,7 @@ async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Pro
   const { plan, driver } = lab;
   const sinceMs = (await driver.wake?.(report.warn)) ?? Date.now();
   await driver.clearLeftovers(lab);
-  // Running members must restart after a renewal, because they would keep using their old certificates.
-  if (await renewCertificates(lab, report, sinceMs)) {
-    await stopContainersOf(lab, plan.members);
-    await driver.stopAll(lab);
-  }
+  await renewCertificates(lab, report, sinceMs);
   const before = await driver.status(lab);
   await requireFreePort(lab, before);
   const failing = new FailingMembers(lab, before);
@@ -234,18 +233,21 @@ async function startJoined(lab: OpenLab): Promise<readonly string[]> {
   return [];
 }
 
-/** Renews the lab's certificates if necessary, and updates their copy in the user's kubeconfig. Returns true if any were renewed. */
-export async function renewCertificates(
-  lab: OpenLab,
-  { warn }: Reporter,
-  membersNowMs?: number,
-): Promise<boolean> {
-  const isRenewed = await ensurePki(lab, membersNowMs);
-  if (isRenewed) warn("Renewed the lab's certificates, which had less than 90 days left.");
+/**
+ * Renews the lab's certificates if necessary, and updates their copy in the user's kubeconfig. Members read their
+ * certificates when they start, so the lab is stopped first. If this command is killed, none keeps an old one.
+ */
+async function renewCertificates(lab: OpenLab, { warn }: Reporter, membersNowMs: number): Promise<void> {
+  if (await completePki(lab, membersNowMs)) {
+    await stopContainersOf(lab, lab.plan.members);
+    await lab.driver.stopAll(lab);
+    await ensurePki(lab, membersNowMs);
+    warn("Renewed the lab's certificates, which had less than 90 days left.");
+  }
+
   await refreshKubeconfig(lab).catch((error: unknown) =>
     warn(`Could not update the lab's credentials in your kubeconfig: ${errorMessage(error)}`),
   );
-  return isRenewed;
 }
 
 /** Reports whether the port becomes free after a short wait. A killed process holds its port until its last thread has exited. */

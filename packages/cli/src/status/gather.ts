@@ -13,6 +13,7 @@ import {
   type MemberKind,
   membersOf,
 } from '@kubelab/lab/plan';
+import { expiryProblem } from '../cluster/certificate-expiry.ts';
 import { adminClient, storeClient } from '../cluster/clients.ts';
 import { fullDisk } from './full-disk.ts';
 
@@ -21,7 +22,7 @@ export interface LabStatus {
   readonly name: string;
   readonly driver: string;
   readonly members: readonly MemberReport[];
-  /** A full disk, and the errors that etcd members report. Only present if there are any. */
+  /** A full disk, expiring certificates, and the errors that etcd members report. Only present if there are any. */
   readonly problems?: readonly string[];
 }
 
@@ -65,7 +66,8 @@ const ELECTION_MS = 2000;
 /** Gathers the lab's status from the driver, each etcd member and the API. Sources that do not respond are left out. */
 export async function gatherView(lab: OpenLab): Promise<LabView> {
   const disk = await fullDisk(lab.folder.path).catch(errorMessage);
-  const problems = disk === undefined ? [] : [disk];
+  const expiry = await expiryProblem(lab).catch(errorMessage);
+  const problems = [disk, expiry].filter((problem) => problem !== undefined);
   const asked = storeRoles(lab, problems);
   const [states, stores, api] = await Promise.all([lab.driver.status(lab), asked, readApi(lab, asked)]);
   const members = describeLab(lab.plan).members.map(({ name, kind, program }): MemberReport => {

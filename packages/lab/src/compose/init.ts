@@ -13,6 +13,7 @@ import { labPkiPlan } from '../folder/pki.ts';
 import { askEngine } from '../drivers/docker/engine-api.ts';
 import { SaveFolder } from '../saves/save-folder.ts';
 import { composePlan } from './plan.ts';
+import { renewCertificates } from './renew-certificates.ts';
 import { refusalOfEngine } from './require-engine.ts';
 
 const initFlags = {
@@ -46,15 +47,13 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
       process.stderr.write(`Error: ${refusal}. See docs/machines.md for alternatives.\n`);
       return fatal('the engine cannot run nodes');
     }
-    const { ensureLabPki } = await import('@kubelab/pki');
     const family = IP_FAMILIES.find((name) => name === flags['ip-family']);
     if (family === undefined)
       throw new UsageError(`invalid argument "${flags['ip-family']}" for "--ip-family" flag`);
     const plan = composePlan(flags['api-port'], family);
     if (!pathExists(join(flags.folder, 'kubeconfig')))
       await new SaveFolder(join(flags.folder, 'images')).setFirstDue(true);
-    if (await ensureLabPki(flags.folder, labPkiPlan(plan), clock.now()))
-      log.warn('certificates were renewed; if the lab was running, run "docker compose restart"');
+    await renewCertificates(flags.folder, labPkiPlan(plan), { clock, log });
     const info = await askEngine<EngineRegistryInfo>('/info').catch((err: unknown) =>
       log.warn("could not read the engine's registry settings", { err }),
     );

@@ -25,6 +25,25 @@ export async function ensurePki(lab: DriverLab, membersNowMs = Date.now()): Prom
 }
 
 /**
+ * Creates missing certificates and kubeconfigs, and returns true if others are due for renewal. It renews none,
+ * because running members would go on using the old ones until they expire, and nothing would show that.
+ */
+export async function completePki({ folder, plan }: DriverLab, membersNowMs = Date.now()): Promise<boolean> {
+  const { hasControlPlane, managesMembers } = describeLab(plan);
+  if (!hasControlPlane) return false;
+
+  const { completeLabPki, labPkiExpiry, RENEW_BEFORE_MS } = await import('@kubelab/pki');
+  const nowMs = Math.min(membersNowMs, Date.now());
+  // In the Compose lab, the `init` service creates the certificates.
+  const { leavesMs } = await (managesMembers ? completeLabPki : labPkiExpiry)(
+    folder.path,
+    labPkiPlan(plan),
+    nowMs,
+  );
+  return leavesMs - nowMs < RENEW_BEFORE_MS;
+}
+
+/**
  * Adds the addresses of a member's container, which has none until it starts, to the certificates of the API
  * server or the static pods in it. Returns true if any certificate has changed.
  */

@@ -2,7 +2,7 @@ import { pathExists } from '@kubelab/component-base/path-exists';
 import { describeLab, requireCapability } from '../core/description.ts';
 import { MEMBER_KINDS, membersOf } from '../core/plan.ts';
 import { writeNodeFiles } from '../folder/node-files.ts';
-import { ensurePki } from '../folder/pki.ts';
+import { completePki } from '../folder/pki.ts';
 import { gatewayAccess } from '../folder/store-access.ts';
 import { type OpenLab, setDown } from '../open.ts';
 import { inTurns } from '../operate.ts';
@@ -51,7 +51,7 @@ async function revive(lab: OpenLab, except: readonly string[]): Promise<Revived[
   if (down.length > 0) await driver.clearLeftovers(lab);
   // Prepare certificates, files and networks again, because a node may be new or the machine may have been restarted.
   if (managesMembers && down.some(({ kind }) => kind === 'node')) {
-    await ensurePki(lab);
+    await completePki(lab);
     await writeNodeFiles(lab);
     await driver.prepare(lab, () => undefined);
   }

@@ -1,0 +1,31 @@
+import type { Clock, Logger } from '@kubelab/component-base';
+import type { PkiPlan } from '@kubelab/pki';
+import { docker } from '../drivers/docker/engine.ts';
+import { findOwnLab, listContainers } from '../drivers/docker/inside/list.ts';
+
+/**
+ * Creates the Compose lab's missing certificates, and renews those that expire soon. Members read their
+ * certificates when they start, and Compose leaves running containers alone, so they are stopped meanwhile.
+ */
+export async function renewCertificates(
+  folder: string,
+  plan: PkiPlan,
+  { clock, log }: { readonly clock: Clock; readonly log: Logger },
+): Promise<void> {
+  const { completeLabPki, ensureLabPki, RENEW_BEFORE_MS } = await import('@kubelab/pki');
+  const { leavesMs } = await completeLabPki(folder, plan, clock.now());
+  if (leavesMs - clock.now() >= RENEW_BEFORE_MS) return;
+
+  const containers = await findOwnLab()
+    .then(listContainers)
+    .catch((err: unknown) => {
+      log.warn('could not list the containers; if the lab is running, run "docker compose restart"', { err });
+      return [];
+    });
+  const running = new Set(containers.filter(({ state }) => state !== 'down').map(({ id }) => id));
+
+  if (running.size > 0) await docker('stop', ...running);
+  await ensureLabPki(folder, plan, clock.now());
+  if (running.size > 0) await docker('start', ...running);
+  log.info('certificates renewed', { restartedContainers: running.size });
+}
