@@ -25,12 +25,12 @@ fi
 # Each program is listed as COMMAND:PACKAGE. Without root or apt, missing programs are not installed, and the tests that need them are
 # skipped.
 programs='dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 busybox:busybox-static jq:jq curl:curl chromium:chromium'
-packages=
+packages=libfaketime
 # A unit test runs the pause program of the other architecture, and CI does not allow it to be skipped.
 [ "${CI:-}" != true ] || programs="$programs qemu-aarch64-static:qemu-user-static"
 if [ "$lane" = e2e ] || [ "$lane" = long ]; then
   programs="$programs docker-compose:docker-compose mmdebstrap:mmdebstrap conntrack:conntrack"
-  packages='python3-kubernetes ruby-kubeclient'
+  packages="$packages python3-kubernetes ruby-kubeclient"
 fi
 [ "$lane" != long ] || packages="$packages ansible bindfs containernetworking-plugins prometheus qemu-user-static zsh fish"
 

@@ -5,13 +5,15 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { eventually, longTest, test } from '@kubelab/component-base/testing';
 import type { Browser, Page } from 'playwright-core';
 import { probeNetns } from '../packages/lab/src/drivers/netns/probe.ts';
+import { AgingLab, HOUR, NO_FAKETIME } from './support/aging-lab.ts';
 import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
+import { checkGarbageCollection } from './support/garbage-collection.ts';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /**
- * Smoke test on the only lab that `npm test` starts. It covers containers, kubectl, killing a node, and the dashboard in a browser. The lab
+ * Smoke test on the only full lab that `npm test` starts. It covers containers, kubectl, killing a node, and the dashboard in a browser. The lab
  * uses the `netns` driver, which needs no node image. Where that driver cannot run, the lab has hollow nodes, and the tests that need
  * containers are skipped.
  */
@@ -401,3 +403,17 @@ if (unavailable() !== false)
     assert.match(await lab.ok(['demo'], { timeoutMs: 240_000 }), /the frontend on node-1, node-2, node-3/);
     assert.match(await lab.ok(['kill', 'node-2', '--watch']), /Node NotReady +\d[^]*New pods ready +\d/);
   });
+
+test('garbage collection works in a lab that is older than its tokens', {
+  skip: kubectl === undefined ? 'no kubectl is installed' : NO_FAKETIME,
+  timeout: 300_000,
+}, async (t) => {
+  const lab = new AgingLab('aged');
+  lab.kubectlPath = kubectl ?? 'kubectl';
+  t.after(() => lab.remove());
+  await lab.ok(['up', '--light', '--driver=hollow', '--nodes=1']);
+  await checkGarbageCollection(lab, 'default');
+
+  await lab.advance(2 * HOUR);
+  await checkGarbageCollection(lab, 'kube-public');
+});
