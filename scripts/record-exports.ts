@@ -1,15 +1,10 @@
 /** Adds the checkout's exports to `released-exports.txt`. Run it for each release. It never removes a name. */
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readExportList } from './export-list.ts';
 
 const file = join(import.meta.dirname, 'released-exports.txt');
-const released = new Map<string, string[]>();
-for (const block of readFileSync(file, 'utf8')
-  .trim()
-  .split(/\n(?=\S)/)) {
-  const [entry = '', ...names] = block.split(/\s+/);
-  released.set(entry, names);
-}
+const released = readExportList(file);
 
 const packages = join(import.meta.dirname, '../packages');
 for (const path of globSync('*/package.json', { cwd: packages })) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
+import { readExportList } from './export-list.ts';
 import { importsOf, readSourceFiles } from './tidy/source-files.ts';
 
 /**
@@ -9,14 +9,13 @@ import { importsOf, readSourceFiles } from './tidy/source-files.ts';
  * 944ecd7, f39ed481, bf6499fe, f6629346, 34f4005c, f77f4db9, c4084168 and 58443899.
  * `scripts/record-exports.ts` adds a release.
  *
- * Only the names of values are checked, not types or signatures.
+ * This test checks the names. `released-signatures/` checks the arguments.
  *
  * bf6499fe exposed source files as `@kubelab/lab/*`, `@kubelab/learn/*` and `@kubelab/supervisor/containers/*`.
  */
-const released = readFileSync(new URL('released-exports.txt', import.meta.url), 'utf8');
+const released = readExportList(new URL('released-exports.txt', import.meta.url));
 
-for (const block of released.trim().split(/\n(?=\S)/)) {
-  const [entry = '', ...names] = block.split(/\s+/);
+for (const [entry, names] of released) {
   test(`${entry} still has all its released exports`, async () => {
     const exported = (await import(entry)) as object;
     assert.deepEqual(

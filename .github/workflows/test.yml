@@ -48,6 +48,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          # A test compares signatures with those of the last release.
+          fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
           node-version: 24
