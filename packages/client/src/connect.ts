@@ -1,3 +1,4 @@
+import { CONNECTING } from '@kubelab/component-base/watch-health';
 import { createInformerFactory } from './informer/factory.ts';
 import { createClient } from './kube-client.ts';
 import { loadKubeconfig } from './kubeconfig.ts';
@@ -16,6 +17,7 @@ export async function connectFromNode(
   { flags, onStop, clock, log, random, metrics }: Context,
   userAgent: string,
 ) {
+  log.info(CONNECTING);
   const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent });
   const client = createClient({ ...config, spreads: true }, { clock, log, random, metrics });
   onStop(() => client.close({ isFinal: true }));

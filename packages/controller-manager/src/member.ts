@@ -18,6 +18,7 @@ import {
   whileLeading,
 } from '@kubelab/client';
 import { type ComponentContext, type ComponentOptions, Metrics, UsageError } from '@kubelab/component-base';
+import { CONNECTING } from '@kubelab/component-base/watch-health';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { selectControllers } from './controllers.ts';
 import { type ControllerManagerFlags, flagSpecs } from './flags.ts';
@@ -52,6 +53,7 @@ async function start(context: Context): Promise<void> {
     });
 
   // 2. Create the process's own client, which fills the caches.
+  log.info(CONNECTING);
   const servers = flags.master.length > 0 ? { servers: flags.master } : {};
   const config = {
     ...(await loadKubeconfig(flags.kubeconfig, { ...servers, userAgent: NAME })),

@@ -4,9 +4,11 @@ import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { type ComponentOptions, listen, UsageError } from '@kubelab/component-base';
 import { metricsPortFlags, serveMetricsPort } from '@kubelab/component-base/metrics-port';
+import { CONNECTING } from '@kubelab/component-base/watch-health';
 import { makeKey, visitSecret } from '@kubelab/ui-common/access-key';
 import { Api } from './server/api.ts';
 import { Control } from './server/control.ts';
+import { OwnWatches } from './server/own-watches.ts';
 import { PageBuild } from './server/page-build.ts';
 import { createDashboardServer } from './server/serve.ts';
 import { Site } from './server/site.ts';
@@ -61,11 +63,19 @@ export const dashboard: ComponentOptions<typeof flags> = {
         readFile(path, 'utf8'),
       ),
     );
+    log.info(CONNECTING);
     const build = new PageBuild();
     const server = createDashboardServer({
       lab: flags.lab,
       secret: visitSecret(key),
-      api: new Api({ servers: flags.servers, ca, cert, key, serverName: 'kubernetes' }),
+      api: new Api({
+        servers: flags.servers,
+        ca,
+        cert,
+        key,
+        serverName: 'kubernetes',
+        watches: new OwnWatches({ clock, log }),
+      }),
       control: flags.control === undefined ? undefined : new Control({ url: flags.control, ca, cert, key }),
       site: new Site(build, () => randomBytes(16).toString('base64url')),
       webPort: flags['published-web-ports']?.split(':')[0],

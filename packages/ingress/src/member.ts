@@ -22,9 +22,8 @@ export const ingress: ComponentOptions<typeof flags> = {
   survivesErrors: true,
   async start(context) {
     const { flags, log, clock, random, metrics = new Metrics(), onStop } = context;
-    // 1. Connect to the API server, and create the default IngressClass.
+    // 1. Connect to the API server.
     const { client, createInformers } = await connectFromNode(context, 'ingress');
-    await ensureClass(client, flags['ingress-class']);
 
     // 2. Compile routes from Ingresses, Services and their endpoints.
     const backends = new Backends(createInformers);
@@ -56,6 +55,8 @@ export const ingress: ComponentOptions<typeof flags> = {
     });
     onStop(() => server.stop());
     await routes.start();
+    // Create the default IngressClass only now, so that rejected credentials are reported as failing watches.
+    await ensureClass(client, flags['ingress-class']);
     for (const startPart of PARTS) startPart(deps, server);
     await server.start();
     if (flags['node-name'] !== undefined) sharePorts(deps, server, flags['node-name']);

@@ -8,6 +8,7 @@ import {
   realClock,
 } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
+import { CONNECTING } from '@kubelab/component-base/watch-health';
 import { connectAsNode } from './certificates/client-identity.ts';
 import { readKubeletConfig } from './config-file.ts';
 import { kubeletFlags } from './flags.ts';
@@ -109,6 +110,7 @@ async function start(
   const facts = nodeFacts(flags, machine, runtime);
 
   // 2. The client for the API server, which need not be available yet.
+  log.info(CONNECTING);
   const client = await connectAsNode({ ...context, metrics }, facts);
   onStop(() => client.close({ isFinal: true }));
 

@@ -18,6 +18,7 @@ import {
   Metrics,
 } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
+import { CONNECTING } from '@kubelab/component-base/watch-health';
 import {
   ignoredFields,
   profileConfigs,
@@ -59,6 +60,7 @@ async function start(context: Context): Promise<void> {
   // 2. The Kubernetes API client.
   const runtime = { clock, random, log, metrics: context.metrics, dial: context.dial };
   const userAgent = 'kube-scheduler/kubelab';
+  log.info(CONNECTING);
   const kubeconfig = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent });
   const client = createClient({ ...kubeconfig, rateLimit: rateLimitOf(flags) }, runtime);
   onStop(() => client.close({ isFinal: true }));

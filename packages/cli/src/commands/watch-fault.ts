@@ -118,7 +118,7 @@ async function watchNode(lab: OpenLab, name: string): Promise<Observer> {
 function watchLeader(lab: OpenLab, member: MemberPlan): Observer {
   return {
     async look() {
-      const { status } = await gatherView(lab);
+      const { status } = await gatherView(lab, () => Promise.resolve({ failing: [], unread: [] }));
       const leader = status.members.find(({ kind, role }) => kind === member.kind && role === 'leader')?.name;
       return { nodes: [], pods: [], slices: [], ...(leader === undefined ? {} : { leader }) };
     },

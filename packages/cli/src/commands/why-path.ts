@@ -25,6 +25,8 @@ import {
   readerOf,
   textReaderOf,
 } from '../cluster/object-arguments.ts';
+import { withWatches } from '../status/watch-text.ts';
+import { checkWatches } from '../status/watches.ts';
 
 const OUTPUTS = {
   text: renderPath,
@@ -51,6 +53,7 @@ export async function whyPath(to: string, flags: PathFlags, words: readonly stri
   const lab = await openLab(flags.name);
   using client = await adminClient(lab);
   const read = readerOf(client);
+  const watches = checkWatches(lab);
   const subject = object && (await findSubject(read, object, await chooseNamespace(lab, flags.namespace)));
   const start = subject && (await startOf(read, subject));
   const path = await followRequest(
@@ -58,7 +61,7 @@ export async function whyPath(to: string, flags: PathFlags, words: readonly stri
     { ...start, ...optionsOf(lab), readText: textReaderOf(lab), to },
     Date.now(),
   );
-  process.stdout.write(render(forLab(path, lab)));
+  process.stdout.write(withWatches(render(forLab(path, lab)), render === OUTPUTS.json, await watches, lab));
   return path.outcome === 'unknown' && path.unread.length > 0 ? 1 : 0;
 }
 

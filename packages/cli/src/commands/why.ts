@@ -3,6 +3,7 @@ import type { Pod } from '@kubelab/api';
 import { isMemberPod } from '@kubelab/api/pods';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage, UsageError } from '@kubelab/component-base';
+import type { WatchReport } from '@kubelab/inspect/failing-watches';
 import { askPlacement, type PlacementTable, renderPlacement } from '@kubelab/inspect/placement';
 import {
   diagnose,
@@ -39,6 +40,8 @@ import {
 import { boardOf } from '../cluster/question-board.ts';
 import { defineCommand, toggle } from '../command.ts';
 import { CAN_I_FLAGS, isCanI, whyCanI } from '../forbidden/can-i.ts';
+import { withWatches } from '../status/watch-text.ts';
+import { checkWatches } from '../status/watches.ts';
 
 const OUTPUTS: Readonly<Record<string, (diagnosis: Diagnosis | Scan, table?: PlacementTable) => string>> = {
   text: (diagnosis, table) =>
@@ -94,11 +97,18 @@ export const why = defineCommand({
     const lab = await openLab(flags.name);
     using client = await adminClient(lab);
     const read = readerOf(client, lab);
-    const print = (diagnosis: Diagnosis, table?: PlacementTable) => {
-      process.stdout.write(render(diagnosis, table));
+    const watches = checkWatches(lab);
+    const print = async (diagnosis: Diagnosis, table?: PlacementTable) => {
+      const output = render(diagnosis, table);
+      // A scan has the failing watches among its problems.
+      process.stdout.write(
+        'problems' in diagnosis
+          ? output
+          : withWatches(output, render === OUTPUTS['json'], await watches, lab),
+      );
       return diagnosis.outcome === 'unknown' && diagnosis.unread.length > 0 ? 1 : 0;
     };
-    if (flags['all-namespaces']) return print(await scanLab(lab, read, undefined));
+    if (flags['all-namespaces']) return print(await scanLab(lab, read, undefined, watches));
     const namespace = await chooseNamespace(lab, flags.namespace);
     const subject =
       object === undefined
@@ -107,7 +117,7 @@ export const why = defineCommand({
     const facts = await gather(read, subject, Date.now(), textReaderOf(lab));
     const isActive = !facts.isGone && facts.object?.metadata.deletionTimestamp === undefined;
     if (subject.group === '' && subject.kind === 'Namespace' && isActive)
-      return print(await scanLab(lab, read, subject.name));
+      return print(await scanLab(lab, read, subject.name, watches));
     const found = diagnose(facts);
     const units = facts.isGone ? undefined : await whyUnits(found.explanation, subject, lab);
     const explanation = units ?? found.explanation;
@@ -141,8 +151,13 @@ export const why = defineCommand({
   },
 });
 
-async function scanLab(lab: OpenLab, read: Read, namespace: string | undefined): Promise<Scan> {
-  const found = await scan(read, namespace, Date.now(), textReaderOf(lab));
+async function scanLab(
+  lab: OpenLab,
+  read: Read,
+  namespace: string | undefined,
+  watches: Promise<WatchReport>,
+): Promise<Scan> {
+  const found = await scan(read, namespace, Date.now(), textReaderOf(lab), watches);
   const adapt = (findings: readonly ScanFinding[]) =>
     Promise.all(
       findings.map(async (each) => {

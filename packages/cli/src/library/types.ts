@@ -67,6 +67,16 @@ export interface LabStatus {
   readonly members: readonly LabMember[];
   /** Only present if there is a problem, such as a full disk. */
   readonly problems?: readonly string[];
+  /** Only present if a component's watches keep failing. */
+  readonly failingWatches?: readonly {
+    readonly member: string;
+    readonly component: string;
+    readonly resources: readonly string[];
+    readonly since: string;
+    readonly error: string;
+  }[];
+  /** Only present if the watches of a member could not be checked. */
+  readonly uncheckedWatches?: readonly string[];
 }
 
 export interface LabMember {

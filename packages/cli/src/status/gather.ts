@@ -16,9 +16,10 @@ import {
 import { expiryProblem } from '../cluster/certificate-expiry.ts';
 import { adminClient, storeClient } from '../cluster/clients.ts';
 import { fullDisk } from './full-disk.ts';
+import { checkWatches, type WatchFields, watchFields } from './watches.ts';
 
 /** The format of `kubelab status --json`, which scripts depend on. */
-export interface LabStatus {
+export interface LabStatus extends WatchFields {
   readonly name: string;
   readonly driver: string;
   readonly members: readonly MemberReport[];
@@ -56,20 +57,37 @@ export interface LabView {
   readonly nodes: readonly NodeReport[];
   /** The reason why there is no information about nodes. */
   readonly apiError?: string | undefined;
+  /** The explanation of the failing watches. */
+  readonly watchLines?: readonly string[];
 }
 
 type Role = Pick<MemberReport, 'role' | 'term' | 'index'>;
 
 /** With a majority available, an election finishes within this time. */
 const ELECTION_MS = 2000;
+/** The error of a request that got no response starts with the server's URL. */
+const UNREACHABLE = /^(grpcs?|https?):/;
 
 /** Gathers the lab's status from the driver, each etcd member and the API. Sources that do not respond are left out. */
-export async function gatherView(lab: OpenLab): Promise<LabView> {
+export async function gatherView(lab: OpenLab, check = checkWatches): Promise<LabView> {
   const disk = await fullDisk(lab.folder.path).catch(errorMessage);
   const expiry = await expiryProblem(lab).catch(errorMessage);
   const problems = [disk, expiry].filter((problem) => problem !== undefined);
   const asked = storeRoles(lab, problems);
-  const [states, stores, api] = await Promise.all([lab.driver.status(lab), asked, readApi(lab, asked)]);
+  const running = lab.driver.status(lab);
+  const [states, stores, api, checked] = await Promise.all([
+    running,
+    asked,
+    readApi(lab, asked),
+    check(lab, running),
+  ]);
+  // If the API is down, it is no news that the components cannot reach it.
+  const failing = checked.failing.filter(({ error }) => api.error === undefined || !UNREACHABLE.test(error));
+  const watches = { ...checked, failing };
+  // The rules of `why` take a while to load.
+  const watchLines =
+    failing.length === 0 ? checked.unread : (await import('./watch-text.ts')).watchLines(watches, lab);
+
   const members = describeLab(lab.plan).members.map(({ name, kind, program }): MemberReport => {
     const { state, pid, container, isCut } = states.get(name) ?? { state: 'down' };
     const role = state === 'running' ? (stores.get(name) ?? api.roles.get(name)) : undefined;
@@ -81,9 +99,11 @@ export async function gatherView(lab: OpenLab): Promise<LabView> {
       driver: lab.plan.driver,
       members,
       ...(problems.length > 0 && { problems: problems.toSorted() }),
+      ...watchFields(watches),
     },
     nodes: api.nodes,
     apiError: api.error,
+    watchLines,
   };
 }
 

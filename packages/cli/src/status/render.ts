@@ -32,6 +32,8 @@ export function renderView(view: LabView, palette: Palette): string {
       lines.push(summaryLine(state, alike, palette));
   else for (const node of nodes) lines.push(...nodeLines(node, palette));
   for (const problem of status.problems ?? []) lines.push(palette.bad(`  ${problem}`));
+  const { watchLines = [] } = view;
+  if (watchLines.length > 0) lines.push('', ...watchLines.map((line) => palette.bad(`  ${line}`)));
   return `${lines.join('\n')}\n`;
 }
 

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { ConfigMap, DeviceClass, errors } from '@kubelab/api';
 import { type Logger, seededRandom, silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
+import { WATCH_FAILING, WATCH_RECOVERED } from '@kubelab/component-base/watch-health';
 import { failing, FakeKubeClient } from '../testing/index.ts';
 import { TransportError } from '../transport/transport.ts';
 import { createInformerFactory } from './factory.ts';
@@ -173,19 +174,57 @@ test('with optionalGroups, an informer for a non-core resource that is not serve
   stop.abort();
 });
 
-test('a lasting error is logged again every 30 seconds', async () => {
+/** Runs an informer whose watches fail with `state.error`, or else end at their timeout. */
+function failingInformer(error: Error | undefined) {
   const clock = new FakeClock();
   const client = new FakeKubeClient({ clock });
-  client.list = () => Promise.reject(new TransportError('https://a', 'refused', { maybeSent: false }));
-  let warnings = 0;
-  const log: Logger = { ...silentLogger, warn: () => void warnings++, child: () => log };
+  const state = { error };
+  // oxlint-disable-next-line require-yield
+  client.watch = async function* (_type, options) {
+    if (state.error !== undefined) throw state.error;
+    await clock.sleep((options?.timeoutSeconds ?? 0) * 1000, options?.signal);
+  };
+  const logged: string[] = [];
+  const record = (msg: string) => void logged.push(msg);
+  const log: Logger = { ...silentLogger, warn: record, info: record, child: () => log };
   const informers = createInformerFactory(client, { clock, random: seededRandom(1), log });
   informers.of(ConfigMap);
   const stop = new AbortController();
   informers.start(stop.signal);
-  await clock.advance(25_000);
-  assert.equal(warnings, 1);
-  await clock.advance(50_000);
-  assert.equal(warnings, 3);
+  return { clock, state, logged, stop };
+}
+
+const INTERRUPTED = 'list and watch interrupted';
+
+test('a lasting error is reported every 30 seconds, until a watch works even without an event', async () => {
+  const { clock, state, logged, stop } = failingInformer(errors.unauthorized());
+  await clock.advance(14_000);
+  assert.deepEqual(logged, [INTERRUPTED]);
+  await clock.advance(40_000);
+  assert.deepEqual(logged.splice(0), [INTERRUPTED, WATCH_FAILING, WATCH_FAILING]);
+  state.error = undefined;
+  await clock.advance(5000);
+  assert.deepEqual(logged, [WATCH_RECOVERED]);
+  stop.abort();
+});
+
+test('a report is withdrawn when the informer stops', async () => {
+  const { clock, logged, stop } = failingInformer(errors.unauthorized());
+  await clock.advance(20_000);
+  stop.abort();
+  await clock.advance(1);
+  assert.deepEqual(logged, [INTERRUPTED, WATCH_FAILING, WATCH_RECOVERED]);
+});
+
+test('short outages do not add up, and a resource that is not served is not a failure', async () => {
+  const { clock, state, logged, stop } = failingInformer(undefined);
+  const refused = new TransportError('https://a', 'refused', { maybeSent: false });
+  for (let step = 0; step < 200; step++) {
+    state.error = step % 2 === 0 ? refused : undefined;
+    await clock.advance(10_000);
+  }
+  state.error = errors.notFound(ConfigMap, '');
+  await clock.advance(1_000_000);
+  assert.deepEqual(new Set(logged), new Set([INTERRUPTED]));
   stop.abort();
 });

@@ -9,9 +9,10 @@
  *           difference
  *   REFL-3  after each failure the delay grows, with jitter; a success resets it
  */
-import { isStatus, type KubeList, type KubeObject, type ResourceType } from '@kubelab/api';
+import { isStatus, type KubeList, type KubeObject, qualifiedResource, type ResourceType } from '@kubelab/api';
 import { type Clock, contain, type Logger, type Random, reportInternalError } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
+import { WatchHealth } from '@kubelab/component-base/watch-health';
 import { Origin } from '../trace.ts';
 import { TransportError } from '../transport/transport.ts';
 import type { KubeClient, ListOptions, RuntimeDeps, WatchEvent } from '../types.ts';
@@ -34,8 +35,8 @@ const BACKOFF_MAX_MS = 2_000;
 const WATCH_SECONDS_MIN = 300;
 /** A watch that ends sooner than this counts as failed, even if it ended without an error. */
 const WATCH_SHORT_MS = 1_000;
-/** How often a lasting error is logged again, so that the end of the log shows it. */
-const REMINDER_MS = 30_000;
+/** The timeout of a watch after a failure. A quiet watch shows that it works only by reaching its timeout. */
+const TRIAL_WATCH_SECONDS = 2;
 
 export class Reflector<T extends KubeObject> {
   readonly #client: KubeClient;
@@ -46,7 +47,8 @@ export class Reflector<T extends KubeObject> {
   readonly #random: Random;
   readonly #log: Logger;
   readonly #backoff: Backoff;
-  #lastTrouble: { readonly message: string; readonly loggedAtMs: number } | undefined;
+  readonly #health: WatchHealth;
+  #loggedError: string | undefined;
 
   constructor(
     client: KubeClient,
@@ -62,6 +64,7 @@ export class Reflector<T extends KubeObject> {
     this.#random = options.random;
     this.#log = options.log.child({ resource: type.resource });
     this.#backoff = new Backoff(BACKOFF_FIRST_MS, BACKOFF_MAX_MS, options.random);
+    this.#health = new WatchHealth(qualifiedResource(type), options);
   }
 
   /** Runs until `signal` is aborted. It never rejects. */
@@ -73,12 +76,13 @@ export class Reflector<T extends KubeObject> {
         resourceVersion ??= await this.#list();
         for await (const event of this.#watch(resourceVersion, signal)) resourceVersion = this.#apply(event);
       } catch (error) {
-        if (signal.aborted) return;
+        if (signal.aborted) break;
         if (isStatus(error, 'Expired', 'Gone')) resourceVersion = undefined; // Relist (REFL-2).
         await this.#pauseAfter(error, signal);
       }
     }
     // #endregion
+    this.#health.clear();
   }
 
   async #list(): Promise<string> {
@@ -90,27 +94,27 @@ export class Reflector<T extends KubeObject> {
       objects.push(...page.items);
     } while (page.metadata.continue !== undefined && page.metadata.continue !== '');
     this.#store.replace(objects);
-    this.#lastTrouble = undefined;
     this.#log.debug('listed', { count: objects.length, rev: page.metadata.resourceVersion });
     return page.metadata.resourceVersion;
   }
 
   async *#watch(resourceVersion: string, signal: AbortSignal): AsyncGenerator<WatchEvent<T>> {
     const startMs = this.#clock.monotonic();
+    const seconds = WATCH_SECONDS_MIN + this.#random.int(WATCH_SECONDS_MIN);
     yield* this.#client.watch(this.#type, {
       ...this.#scope,
       resourceVersion,
       allowWatchBookmarks: true,
-      timeoutSeconds: WATCH_SECONDS_MIN + this.#random.int(WATCH_SECONDS_MIN),
+      timeoutSeconds: this.#health.isFailing ? TRIAL_WATCH_SECONDS : seconds,
       signal,
     });
-    if (this.#clock.monotonic() - startMs >= WATCH_SHORT_MS) this.#backoff.reset();
+    if (this.#clock.monotonic() - startMs >= WATCH_SHORT_MS) this.#succeeded();
     else if (!signal.aborted) await this.#clock.sleep(this.#backoff.nextMs(), signal);
   }
 
   /** Applies a watch event to the store, and returns the resourceVersion from which to resume the watch (REFL-1). */
   #apply(event: WatchEvent<T>): string {
-    this.#backoff.reset();
+    this.#succeeded();
     if (event.type === 'BOOKMARK') return event.resourceVersion;
     const { type, object } = event;
     const { resourceVersion } = object.metadata;
@@ -119,18 +123,23 @@ export class Reflector<T extends KubeObject> {
     return resourceVersion;
   }
 
+  #succeeded(): void {
+    this.#backoff.reset();
+    this.#health.clear();
+    this.#loggedError = undefined;
+  }
+
   async #pauseAfter(error: unknown, signal: AbortSignal): Promise<void> {
     if (isStatus(error, 'NotFound')) this.#store.notServed?.();
+    // An optional resource may never be served, and a server drops old history as a matter of routine.
+    const isRoutine = isStatus(error, 'NotFound', 'Expired', 'Gone');
+    if (isRoutine) this.#health.clear();
+    else this.#health.failed(error);
+
     const delayMs = this.#backoff.nextMs();
     if (isStatus(error) || error instanceof TransportError) {
-      // In between, the same error is only logged at debug level. An optional resource may never be served, so that gets no reminder.
-      const nowMs = this.#clock.monotonic();
-      const last = this.#lastTrouble;
-      const isKnown =
-        error.message === last?.message &&
-        (isStatus(error, 'NotFound') || nowMs - last.loggedAtMs < REMINDER_MS);
-      if (!isKnown) this.#lastTrouble = { message: error.message, loggedAtMs: nowMs };
-      const level = isKnown ? 'debug' : 'warn';
+      const level = error.message === this.#loggedError ? 'debug' : isRoutine ? 'info' : 'warn';
+      this.#loggedError = error.message;
       this.#log[level]('list and watch interrupted', { err: error.message, retryMs: Math.round(delayMs) });
     } else reportInternalError(this.#log, 'list and watch', error);
     await this.#clock.sleep(delayMs, signal).catch(harmless('only an abort interrupts the sleep'));

@@ -10,9 +10,10 @@
  * This does not prevent late writes: a process that was paused (SIGSTOP) beyond its lease may still send one. Therefore all writes of
  * controllers are conditional.
  */
-import { isStatus, Lease } from '@kubelab/api';
+import { isStatus, Lease, qualifiedResource } from '@kubelab/api';
 import { assert, errorMessage, msToBeat } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
+import { WatchHealth } from '@kubelab/component-base/watch-health';
 import { TransportError } from '../transport/transport.ts';
 import type { LeaderElectionOptions } from '../types.ts';
 import { claim, holderOf, isHeld, observe, type Observation } from './lease-record.ts';
@@ -48,7 +49,7 @@ export async function runLeaderElection(options: LeaderElectionOptions, signal: 
   log.info('attempting to acquire leader lease');
   while (!(await elector.tryAcquireOrRenew(dueMs))) {
     await pause(retryPeriodMs * (1 + JITTER * options.random.float()));
-    if (signal.aborted) return;
+    if (signal.aborted) return elector.health.clear();
   }
 
   log.info('successfully acquired lease');
@@ -74,11 +75,14 @@ export async function runLeaderElection(options: LeaderElectionOptions, signal: 
 class Elector {
   readonly #options: LeaderElectionOptions;
   readonly #pace = new Pace();
+  /** An instance that cannot reach its Lease may never start its watches. */
+  readonly health: WatchHealth;
   #seen: Observation | undefined;
   #deadlineMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LeaderElectionOptions) {
     this.#options = options;
+    this.health = new WatchHealth(qualifiedResource(Lease), options);
   }
 
   get #stretch(): number {
@@ -125,10 +129,12 @@ class Elector {
         this.#deadlineMs = deadlineMs;
       }
       this.#pace.record(clock.monotonic() - dueMs);
+      this.health.clear();
       return !isTaken && this.msToDeadline() > 0;
     } catch (error) {
       if (!isStatus(error) && !(error instanceof TransportError)) throw error;
       log.info('lease renewal attempt failed', { lease: this.#options.name, err: errorMessage(error) });
+      this.health.failed(error);
       // After a conflict, or a write with an unknown result, the lease is read before it is written again.
       await this.#look().catch(harmless('a write based on a stale lease is rejected with a conflict'));
       return false;

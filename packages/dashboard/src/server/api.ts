@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Agent } from 'node:https';
 import { lookupOnce } from '@kubelab/component-base/lookup';
+import type { OwnWatches } from './own-watches.ts';
 
 export interface ApiRequest {
   readonly method: string;
@@ -20,6 +21,7 @@ export interface ApiOptions {
   readonly key: string;
   /** The name to verify in the certificates of the API servers. */
   readonly serverName: string;
+  readonly watches?: OwnWatches;
 }
 
 const SOCKETS_MAX = 64;
@@ -47,7 +49,13 @@ export class Api {
   }
 
   /** Resolves when the response headers have arrived; the caller reads the body. Rejects if no server responds. */
-  async send(asked: ApiRequest): Promise<IncomingMessage> {
+  send(asked: ApiRequest): Promise<IncomingMessage> {
+    const answer = this.#sendToAny(asked);
+    if (asked.method === 'GET' && asked.token === undefined) this.#options.watches?.observe(asked, answer);
+    return answer;
+  }
+
+  async #sendToAny(asked: ApiRequest): Promise<IncomingMessage> {
     for (let tries = 1; ; tries++) {
       try {
         return await this.#sendOnce(asked);

@@ -136,15 +136,17 @@ async function connect(context: Context): Promise<Cluster> {
 
 /** Converts a JSON log line to the format of CoreDNS, which guides quote and scripts search for. */
 function plainLine(json: string): string {
-  const { level, msg, resource, err } = JSON.parse(json) as {
+  const { level, msg, resource, since, err } = JSON.parse(json) as {
     level: string;
     msg: string;
     resource?: string;
+    since?: string;
     err?: string | { message: string };
   };
   const parts = [
     resource && `plugin/kubernetes: ${resource}`,
     msg,
+    since && `since ${since}`,
     typeof err === 'object' ? err.message : err,
   ];
   return `[${level === 'warn' ? 'WARNING' : level.toUpperCase()}] ${parts.filter(Boolean).join(': ')}\n`;

@@ -9,6 +9,7 @@ import {
   type Taint,
 } from '@kubelab/api';
 import { errorMessage, KUBERNETES_VERSION, logFailure } from '@kubelab/component-base';
+import { WatchHealth } from '@kubelab/component-base/watch-health';
 import { harmless } from '@kubelab/component-base/errors';
 import { splitList } from '@kubelab/component-base/ip';
 import type { KubeletContext } from '../context.ts';
@@ -142,14 +143,18 @@ export class NodeReporter {
 
   async #register(signal: AbortSignal): Promise<void> {
     const { clock, log, nodeName } = this.#context;
+    // The kubelet starts its watches only after it has registered.
+    const health = new WatchHealth('nodes', { clock, log });
     for (let retryMs = RETRY_MS_MIN; ; retryMs = Math.min(retryMs * 2, RETRY_MS_MAX)) {
       try {
         this.#node = await this.#createOrUpdate();
+        health.clear();
         log.info('node registered', { node: nodeName });
         return;
       } catch (err) {
         if (signal.aborted) throw err;
         logFailure(log, 'Unable to register node with API server', err);
+        if (!isStatus(err, 'NotFound')) health.failed(err);
         await clock.sleep(retryMs, signal);
       }
     }

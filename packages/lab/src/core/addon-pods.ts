@@ -40,6 +40,12 @@ export function hasKubeadmObjects({ addonPods, kindAddons }: AddonPods & KindAdd
   return addonPods !== undefined || kindAddons !== undefined;
 }
 
+/** Returns a command for a node that prints the logs of its add-on pods, or undefined if the lab has no such pods. */
+export function addonLogCommand({ addonPods }: AddonPods): string[] | undefined {
+  const files = addonPods?.map((name) => `/var/log/pods/kube-system_${name}-*/*/*.log`).join(' ');
+  return files ? ['sh', '-c', `for file in ${files}; do [ ! -e "$file" ] || cat "$file"; done`] : undefined;
+}
+
 export function addonImage(name: PodAddon): string {
   return `${ADDON_PROGRAMS[name].image}:${ADDON_PROGRAMS[name].tag}`;
 }

@@ -11,6 +11,7 @@ export { spawnProcess } from '../processes/spawn.ts';
 export { watchDeletion } from '../processes/watch-deletion.ts';
 export { startProxy, stopProxy } from '../proxy/control.ts';
 export {
+  CommandError,
   areChildrenShielded,
   failingWith,
   NOT_INSTALLED,

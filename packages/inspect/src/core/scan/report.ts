@@ -53,7 +53,7 @@ function merge(sightings: readonly Sighting[]): ScanFinding[] {
     return { subject: best.subject, explanation: sanitized(best.found), affected: [...affected.values()] };
   });
   const isShared = ({ subject }: ScanFinding) =>
-    Number(subject.kind === 'Node' || subject.namespace === 'kube-system');
+    subject.kind === 'Component' ? 2 : Number(subject.kind === 'Node' || subject.namespace === 'kube-system');
   // A server comes before its clients.
   const suffering = new Set(findings.flatMap(({ affected }) => affected).map(keyOf));
   const isEffect = ({ subject }: ScanFinding) => Number(suffering.has(keyOf(subject)));

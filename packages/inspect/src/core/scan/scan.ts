@@ -4,6 +4,7 @@ import { discoverResources } from '@kubelab/api/discovery';
 import { controllerOf } from '@kubelab/api/owners';
 import { isMemberPod } from '@kubelab/api/pods';
 import { Semaphore } from '@kubelab/component-base/semaphore';
+import type { WatchReport } from '../failing-watches.ts';
 import { whyDown } from '../why/components.ts';
 import { find } from '../why/explain.ts';
 import { type Explanation, type Facts, isProblem, isWarning, type Subject } from '../why/facts.ts';
@@ -11,6 +12,7 @@ import { Question, READY_LOGS_MAX, remembering } from '../why/gather.ts';
 import * as kinds from '../why/kinds.ts';
 import type { Programs } from '../why/program.ts';
 import { type Lookup, subjectOf } from '../why/rules.ts';
+import { explainWatches } from '../why/watches.ts';
 import { whyScaledToZero } from '../why/workloads.ts';
 import { type PodCall, withFailedCalls } from './calls.ts';
 import { bindingsFor, type Entry, foundationOf, groupsOf, isScanned, needsContent } from './inventory.ts';
@@ -25,12 +27,14 @@ const AT_ONCE = 16;
 /**
  * Scans `namespace`, or all namespaces if it is undefined. Rejects if the namespace does not exist or the API
  * does not respond. Without `readText`, it reads only objects, and no logs, sockets or metrics.
+ * `watches` comes from the logs of the components, which are not available through the API.
  */
 export async function scan(
   source: kinds.Read,
   namespace: string | undefined,
   nowMs: number,
   readText?: kinds.ReadText,
+  watches?: Promise<WatchReport>,
 ): Promise<Scan> {
   const remembered = remembering(source);
   const { resources, failures } = await discoverResources(remembered);
@@ -102,7 +106,8 @@ export async function scan(
     read: remembered,
     unread: question.unread,
   });
-  return report(all, {
+  const watched = await watches;
+  return report([...all, ...watchSightings(watched, all, nowMs)], {
     namespace,
     hasWorkloads: entries.some(({ subject }) =>
       [PODS, ...kinds.WORKLOADS].some((kind) => isKind(subject, kind)),
@@ -114,10 +119,14 @@ export async function scan(
     unchecked:
       `whether the applications answer correctly, because no request was sent; ` +
       (readText ? 'addresses in Secrets, files and code' : 'logs, listening ports and addresses') +
+      (watched === undefined || watched.isPartial
+        ? `; the watches of ${watched ? 'upstream ' : ''}components`
+        : '') +
       (groups.some((group) => group.length > 1) ? '; further replicas in the same state' : ''),
     unread: [
       ...failures.map((each) => `cannot discover ${each.groupVersion}: ${each.message}`),
       ...question.unread,
+      ...(watched?.unread ?? []),
     ],
   });
 }
@@ -139,6 +148,25 @@ async function components(look: Lookup): Promise<Sighting[]> {
   return all.flatMap((found) =>
     found?.culprit ? { level: 'problems', subject: found.culprit, found, affected: [], isDirect: true } : [],
   );
+}
+
+function watchSightings(
+  watched: WatchReport | undefined,
+  others: readonly Sighting[],
+  nowMs: number,
+): Sighting[] {
+  // SCAN-1: a broken conversion webhook also makes the watches of its custom resources fail.
+  const isConversionFound = others.some(({ found }) => found.cause === 'conversion');
+  const failing = (watched?.failing ?? []).filter(
+    ({ error }) => !(isConversionFound && error.includes('conversion webhook')),
+  );
+  return [...explainWatches(failing, nowMs)].map(([name, found]) => ({
+    level: 'problems',
+    subject: { group: '', version: '', resource: '', kind: 'Component', namespace: undefined, name },
+    found,
+    affected: [],
+    isDirect: true,
+  }));
 }
 
 /** Returns a function that finds the workload that a user would edit to change an object. */

@@ -146,6 +146,7 @@ export const CAUSES = {
   versions: problem('A CRD serves no version'),
   volume: problem('A volume cannot be attached or mounted'),
   warning: problem('An object has Warning events'),
+  watch: problem("A component's watches keep failing"),
   webhook: problem("A webhook or policy rejects the deletion of a namespace's objects"),
   workload: problem('A workload runs no pods', {
     noteFor: ['Service', 'HorizontalPodAutoscaler', BUDGET, 'PersistentVolumeClaim'],

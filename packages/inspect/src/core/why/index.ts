@@ -22,3 +22,4 @@ export {
   type Read,
   type ReadText,
 } from './kinds.ts';
+export { explainWatches } from './watches.ts';
