@@ -7,9 +7,7 @@ import {
   parseCommandLine,
   UsageError,
 } from '@kubelab/component-base';
-import { harmless } from '@kubelab/component-base/errors';
 import { FILES, labs, type Suggestions } from './suggestions.ts';
-import { warn } from './terminal.ts';
 
 /** A subcommand of `kubelab`. */
 export interface Command {
@@ -92,25 +90,9 @@ export function defineCommand<const S extends CommandFlags>(spec: CommandSpec<S>
       if (words.includes('-')) throw new UsageError('unexpected argument "-"');
       if (words.length < least || words.length > most)
         throw new UsageError(wrongCount(words, most), `kubelab ${spec.usage}`);
-
-      const rest = separator < 0 ? [] : argv.slice(separator + 1);
-      try {
-        return (await spec.run({ flags, words, rest })) ?? 0;
-      } catch (error) {
-        if (!(error instanceof UsageError))
-          await warnOfExpiry(String(flags.name)).catch(harmless("the command's own error is reported"));
-        throw error;
-      }
+      return (await spec.run({ flags, words, rest: separator < 0 ? [] : argv.slice(separator + 1) })) ?? 0;
     },
   };
-}
-
-/** With expired certificates, a command fails with an error that does not say how to renew them. */
-async function warnOfExpiry(name: string): Promise<void> {
-  const { openLab } = await import('@kubelab/lab');
-  const { expiryProblem } = await import('./cluster/certificate-expiry.ts');
-  const problem = await expiryProblem(await openLab(name));
-  if (problem !== undefined) warn(`warning: ${problem}`);
 }
 
 function wrongCount(words: readonly string[], most: number): string {

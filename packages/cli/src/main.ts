@@ -1,5 +1,7 @@
 import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { COMPONENTS, runComponentHere } from '@kubelab/lab/self';
+import { COMMON } from './command.ts';
 import { COMMANDS, usage } from './commands/index.ts';
 import { commandFirst } from './core/leading-flags.ts';
 import { hintForOtherTools } from './core/other-tools.ts';
@@ -25,13 +27,25 @@ export async function main(argv: readonly string[]): Promise<number> {
   try {
     return await runCommand(commandFirst(argv));
   } catch (error) {
-    const advice = (error instanceof UsageError ? error.hint : undefined) ?? (await diskHint(error));
+    const advice =
+      error instanceof UsageError
+        ? (error.hint ?? (await diskHint(error)))
+        : ((await diskHint(error)) ??
+          (await expiryHint(argv).catch(harmless('the error is reported anyway'))));
     const hint = advice === undefined ? '' : `\nHint: ${advice}`;
     process.stderr.write(asCalled(`Error: ${errorMessage(error)}${hint}\n`));
     if (process.env.KUBELAB_DEBUG !== undefined && error instanceof Error)
       process.stderr.write(`${error.stack}\n`);
     return error instanceof UsageError ? 2 : 1;
   }
+}
+
+/** With expired certificates, a command fails with an error that does not say how to renew them. */
+async function expiryHint(argv: readonly string[]): Promise<string | undefined> {
+  const { openLab } = await import('@kubelab/lab');
+  const { expiryProblem } = await import('./cluster/certificate-expiry.ts');
+  const [, name = COMMON.name.default] = /(?:^| )--name[= ](\S+)/.exec(argv.join(' ')) ?? [];
+  return expiryProblem(await openLab(name));
 }
 
 async function runCommand(argv: readonly string[]): Promise<number> {
