@@ -1,14 +1,21 @@
 /** Translates the k3s arguments in a k3d configuration, with the same rules as for kind's. Pure. */
 import { UsageError } from '@kubelab/component-base';
 import { parseNetwork, splitList } from '@kubelab/component-base/ip';
-import { type NodeMount, type NodeSettings, type Part, PARTS } from '@kubelab/lab/plan';
+import {
+  isWithin,
+  KUBEADM_PKI,
+  type NodeMount,
+  type NodeSettings,
+  type Part,
+  PARTS,
+} from '@kubelab/lab/plan';
 import { mergeKubeletArgs, splitKubeletArg, usableKubeletArgs } from '../../core/kubelet-args.ts';
 import { TAINT } from '../../core/node-settings.ts';
 import { extraNames } from '../../kind/core/kubeadm/cluster.ts';
 import { componentFlag } from '../../kind/core/kubeadm/component-flags.ts';
 import { proxySettingsBy } from '../../kind/core/kubeadm/kube-proxy.ts';
 import { NO_EQUIVALENT, Setting, type Tell } from '../../kind/core/kubeadm/settings.ts';
-import { mountComponentFiles } from '../../kind/core/kubeadm/volumes.ts';
+import { type ComponentFlag, mountComponentFiles } from '../../kind/core/kubeadm/volumes.ts';
 
 /** The arguments that pass a flag on to a component. */
 const PART_ARGS: Readonly<Record<Part, readonly string[]>> = {
@@ -40,6 +47,14 @@ const TRANSLATED = new Set([
 ]);
 /** The components of k3s run directly on the node, so they see all of its files. */
 const WHOLE_NODE: NodeMount = { hostPath: '/', containerPath: '/', readOnly: false };
+
+/** The certificates, keys and kubeconfigs that k3s creates itself. */
+const OWN_PATHS = [
+  '/var/lib/rancher/k3s/server/tls',
+  '/var/lib/rancher/k3s/server/cred',
+  '/var/lib/rancher/k3s/agent',
+  '/etc/rancher/k3s/k3s.yaml',
+];
 
 /** A component's flag, which messages name by its k3s argument. */
 class PassedFlag extends Setting {
@@ -95,6 +110,31 @@ export function k3sNodeSettings(args: readonly string[], tell: Tell): NodeSettin
   };
 }
 
+/** Ignores the flags that name a file of k3s, unless the user has mounted one in its place. */
+function withoutOwnFiles(flags: readonly ComponentFlag[], mounts: readonly NodeMount[]): ComponentFlag[] {
+  // A named volume starts empty.
+  const fromHost = mounts.filter(({ isInLab }) => isInLab !== true);
+  const isOwn = (path: string) =>
+    OWN_PATHS.some(
+      (own) =>
+        isWithin(path, own) &&
+        !fromHost.some(({ containerPath }) => isWithin(containerPath, own) && isWithin(path, containerPath)),
+    );
+  // The user's keys replace the default, so the lab's key must be listed in place of the one of k3s.
+  const isKey = ({ setting }: ComponentFlag) => setting.key === 'service-account-key-file';
+  const hasOtherKeys = flags.some((flag) => isKey(flag) && !flag.value.split(',').every(isOwn));
+
+  return flags.flatMap((flag) => {
+    const paths = flag.value.split(',');
+    if (isKey(flag) && hasOtherKeys)
+      return { ...flag, value: paths.map((path) => (isOwn(path) ? `${KUBEADM_PKI}/sa.pub` : path)).join() };
+    const own = paths.find(isOwn);
+    if (own === undefined) return flag;
+    flag.setting.ignore(`${own} is a file of k3s, which kubelab does not use`);
+    return [];
+  });
+}
+
 /** Translates the arguments that concern the cluster. `mounts` are those of the first server. */
 export function k3sClusterSettings(args: readonly string[], mounts: readonly NodeMount[], tell: Tell) {
   const isWithoutCni = (arg: string) => split(arg).join('=') === 'flannel-backend=none';
@@ -106,12 +146,15 @@ export function k3sClusterSettings(args: readonly string[], mounts: readonly Nod
   const parts = PARTS.map((part) => ({
     part,
     volumes: [WHOLE_NODE],
-    flags: PART_ARGS[part]
-      .flatMap((name) => passed(all, name, tell))
-      .flatMap((setting) => {
-        const value = componentFlag(part, setting);
-        return value === undefined ? [] : [{ setting, value }];
-      }),
+    flags: withoutOwnFiles(
+      PART_ARGS[part]
+        .flatMap((name) => passed(all, name, tell))
+        .flatMap((setting) => {
+          const value = componentFlag(part, setting);
+          return value === undefined ? [] : [{ setting, value }];
+        }),
+      mounts,
+    ),
   }));
   const subnet = (name: string) => {
     const text = valuesOf(args, name).join(',');

@@ -246,6 +246,46 @@ suite("k3d's configuration files", () => {
     ]);
   });
 
+  test('an argument that names a file that k3s creates is ignored, unless the user mounts that file', () => {
+    const server = '/var/lib/rancher/k3s/server';
+    const key = `--kube-apiserver-arg=service-account-key-file=${server}/tls/service.key`;
+    const own = [
+      key,
+      `--kube-apiserver-arg=service-account-signing-key-file=${server}/tls/service.key`,
+      `--kube-apiserver-arg=kubelet-certificate-authority=${server}/tls/server-ca.crt`,
+      `--kube-controller-manager-arg=cluster-signing-cert-file=${server}/tls/server-ca.crt`,
+      `--kube-scheduler-arg=authentication-kubeconfig=${server}/cred/scheduler.kubeconfig`,
+    ];
+    for (const more of [
+      '',
+      'volumes: [{volume: "/src/state:/var/lib/rancher/k3s"}],',
+      `volumes: [{volume: "tls:${server}/tls"}],`,
+    ]) {
+      const { extraArgs, notices } = withArgs(own, more);
+      assert.equal(extraArgs, undefined);
+      assert.equal(notices.filter((notice) => notice.includes(' is ignored: ')).length, own.length);
+      assert.match(notices.join('\n'), /key-file is ignored: \S+service\.key is a file of k3s/);
+    }
+
+    const keysOf = (...given: Parameters<typeof withArgs>) =>
+      withArgs(...given).extraArgs?.apiserver?.['service-account-key-file'];
+    assert.equal(
+      keysOf([key], `volumes: [{volume: "/src/tls:${server}/tls"}],`),
+      `${server}/tls/service.key`,
+    );
+    assert.equal(
+      keysOf(
+        [key, '--kube-apiserver-arg=service-account-key-file=/keys/a.pub'],
+        'volumes: [{volume: "/src:/keys"}],',
+      ),
+      '/etc/kubernetes/pki/sa.pub\n/keys/a.pub',
+    );
+    assert.throws(
+      () => withArgs([`--kube-apiserver-arg=audit-policy-file=${server}/audit.yaml`]),
+      /not mounted/,
+    );
+  });
+
   test('a k3s argument that is invalid, or restricts access in an unknown way, is rejected', () => {
     for (const [arg, message] of Object.entries({
       '--kube-apiserver-arg=authorization-new=x': /--kube-apiserver-arg=authorization-new: .*less restricted/,
