@@ -310,6 +310,54 @@ const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>,
     /-P FORWARD ACCEPT/,
   ],
   [
+    'the jump that remains after a switch to nftables does not help',
+    machine(answers({ FirewallBackend: { Driver: 'nftables' } }), UBUNTU, {
+      firewall: { active: [], forward: '-P FORWARD DROP\n-A FORWARD -j DOCKER-USER\n' },
+    }),
+    { firewall: 'wrong' },
+    /run "sudo iptables -P FORWARD ACCEPT", or switch/,
+  ],
+  [
+    'with nftables, restarting Docker is not the fix for DROP',
+    machine(answers({ FirewallBackend: { Driver: 'nftables+firewalld' } }), UBUNTU, {
+      firewall: { active: [], forward: '-P FORWARD DROP\n' },
+    }),
+    { firewall: 'wrong' },
+    /run "sudo iptables -P FORWARD ACCEPT", or switch/,
+  ],
+  [
+    'with nftables, other rules may or may not accept the traffic',
+    machine(answers({ FirewallBackend: { Driver: 'nftables' } }), UBUNTU, {
+      firewall: { active: ['ufw'], forward: '-P FORWARD DROP\n-A FORWARD -j ufw-before-forward\n' },
+    }),
+    { firewall: 'warning' },
+    /ufw default allow routed/,
+  ],
+  [
+    'with nftables, ufw gets a warning if the policy cannot be read',
+    machine(answers({ FirewallBackend: { Driver: 'nftables' } }), UBUNTU, {
+      firewall: { active: ['ufw'], forward: undefined },
+    }),
+    { firewall: 'warning' },
+    /the FORWARD policy is unknown/,
+  ],
+  [
+    'with nftables, DROP is fine if a rule accepts the bridges',
+    machine(answers({ FirewallBackend: { Driver: 'nftables' } }), UBUNTU, {
+      firewall: { active: [], forward: '-P FORWARD DROP\n-A FORWARD -i br-+ -j ACCEPT\n' },
+    }),
+    {},
+    /FORWARD policy DROP/,
+  ],
+  [
+    'with nftables, ACCEPT is fine',
+    machine(answers({ FirewallBackend: { Driver: 'nftables' } }), UBUNTU, {
+      firewall: { active: ['ufw'], forward: '-P FORWARD ACCEPT\n' },
+    }),
+    {},
+    /FORWARD policy ACCEPT/,
+  ],
+  [
     "Docker's rules do not exempt podman from DROP",
     {
       ...machine(ENGINES.podmanSocket),

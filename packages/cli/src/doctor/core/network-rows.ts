@@ -59,7 +59,10 @@ export function firewall(facts: Facts, driver: DriverCapabilities): Verdict | un
       mend: `after each boot, run ${ACCEPT_PODMAN.map((command) => `"${command}"`).join(' and ')}`,
     };
   }
-  if (policy === 'DROP' && engine.isPodman !== true && !/-j (DOCKER|ACCEPT)/.test(forward)) {
+  const usesNftables = engine.info.FirewallBackend?.Driver?.startsWith('nftables') === true;
+  const dropped = usesNftables ? droppedBesideNftables(policy, facts.firewall) : undefined;
+  if (dropped !== undefined) return { found, ...dropped };
+  if (policy === 'DROP' && engine.isPodman !== true && !usesNftables && !/-j (DOCKER|ACCEPT)/.test(forward)) {
     return {
       level: 'wrong',
       found,
@@ -70,6 +73,24 @@ export function firewall(facts: Facts, driver: DriverCapabilities): Verdict | un
   if (engine.info.IPv4Forwarding !== false) return fine(found);
   const problem = 'IP forwarding is disabled, so nodes cannot reach registries';
   return { level: 'wrong', found, problem, mend: 'run "sudo sysctl -w net.ipv4.ip_forward=1"' };
+}
+
+/**
+ * With its nftables backend, Docker has no rules in the iptables chain, whose policy still applies. After a switch
+ * from iptables, the policy DROP and a jump to DOCKER-USER remain until a reboot.
+ */
+function droppedBesideNftables(policy: string | undefined, { active, forward = '' }: Facts['firewall']) {
+  const hasUfw = active.includes('ufw');
+  // DROP is ufw's default, and only root can read the policy.
+  if ((policy ?? (hasUfw ? 'DROP' : undefined)) !== 'DROP') return undefined;
+  if (/^-A FORWARD (-i br-\S+ )?-j ACCEPT$/m.test(forward)) return undefined;
+
+  const isCertain = policy !== undefined && !/^-A FORWARD (?!-j DOCKER-USER$)/m.test(forward);
+  return {
+    level: isCertain ? 'wrong' : 'warning',
+    problem: `Docker uses nftables, so a DROP policy in iptables ${isCertain ? 'blocks' : 'can block'} its containers' traffic`,
+    mend: `run "sudo ${hasUfw ? 'ufw default allow routed' : 'iptables -P FORWARD ACCEPT'}", or switch Docker's firewall-backend to iptables`,
+  } as const;
 }
 
 /** Checks the proxy that nodes will use, which is not always the one that the machine uses. */

@@ -74,6 +74,8 @@ export interface EngineInfo {
   readonly CpuCfsQuota?: boolean;
   readonly PidsLimit?: boolean;
   readonly IPv4Forwarding?: boolean;
+  /** Since Docker 28. The driver is `iptables` or `nftables`, and may end in `+firewalld`. */
+  readonly FirewallBackend?: { readonly Driver?: string } | null;
   readonly MemTotal?: number;
   readonly DockerRootDir?: string;
   readonly SystemTime?: string;
