@@ -124,10 +124,12 @@ async function start(
 
   // 4. The main loop. Pods keep running when the kubelet stops, unless the whole node shuts down.
   let isNodeShutdown = false;
-  let isLabStopping = false;
+  let labStop: Promise<void> | undefined;
   beforeStop(async () => {
     const periods = shutdownPeriods(flags, isNodeShutdown);
-    if (periods.totalMs > 0 && !isLabStopping) await agent.shutDown(periods);
+    // Finish stopping the containers. One that has run its preStop hook would otherwise stay half shut down.
+    if (labStop !== undefined) await labStop;
+    else if (periods.totalMs > 0) await agent.shutDown(periods);
   });
   onShutdown?.(() => {
     isNodeShutdown = true;
@@ -135,10 +137,9 @@ async function start(
   });
   if (takesLabStop)
     onLabStop(() => {
-      isLabStopping = true;
       const timer = clock.setTimer(LAB_STOP_MS, () => context.stop());
       onStop(() => timer.cancel());
-      agent.stopForLab().catch((err: unknown) => logFailure(log, 'failed to stop the pods', err));
+      labStop = agent.stopForLab().catch((err: unknown) => logFailure(log, 'failed to stop the pods', err));
     });
   agent.run(signal, onJoined).catch((err: unknown) => {
     if (!signal.aborted) fatal('kubelet failed', err);

@@ -27,13 +27,30 @@ for pid in $(ls /proc); do
   esac
 done`;
 
-/** Runs `TELL` on a node. */
-async function tellKubelet(lab: OpenLab, node: MemberPlan, signal: string, request = ''): Promise<void> {
-  const { config } = lab.driver.pathsOf(lab, node);
+/**
+ * These run before `TELL`. The file `$4` marks a kubelet that was asked to stop its containers, and so runs no pods
+ * until it restarts. A kubelet deletes the file when it starts.
+ */
+const MARK_FROZEN = 'touch "$4" || exit 0';
+const ONLY_IF_FROZEN = 'rm "$4" || exit 0; echo frozen';
+
+/** Runs `TELL` on a node, and returns its output. `group` names the pods that the kubelet must stop. */
+async function tellKubelet(lab: OpenLab, node: MemberPlan, signal: string, first = '', group?: string) {
+  const { config, data } = lab.driver.pathsOf(lab, node);
   const kubeconfig = describeLab(lab.plan).hasSystemd ? KUBELET_KUBECONFIG : `${config}/kubelet.conf`;
-  const words = ['sh', '-c', TELL, 'sh', kubeconfig, signal, request];
-  // If this fails, the pods only lose their grace period: they end when the node stops.
-  await tryRun(await lab.driver.shellCommand(lab, node, words));
+  const requests = `${data}/kubelet/lab-stop`;
+  const request = group === undefined ? '' : `${requests}/${group}`;
+  const words = ['sh', '-c', first + TELL, 'sh', kubeconfig, signal, request, `${requests}/frozen`];
+  // If this fails, the pods only lose their grace period, or a frozen kubelet restarts later by itself.
+  return tryRun(await lab.driver.shellCommand(lab, node, words));
+}
+
+/** Returns those of `members` that are running nodes with real containers. */
+async function nodesWithContainers(lab: OpenLab, members: readonly MemberPlan[]): Promise<MemberPlan[]> {
+  const nodes = members.filter(({ kind }) => kind === 'node');
+  if (nodes.length === 0 || !describeLab(lab.plan).hasContainers) return [];
+  const states = await lab.driver.status(lab);
+  return nodes.filter(({ name }) => states.get(name)?.state === 'running');
 }
 
 /**
@@ -41,14 +58,27 @@ async function tellKubelet(lab: OpenLab, node: MemberPlan, signal: string, reque
  * other pods of all nodes have, because preStop hooks may need DNS or the API.
  */
 export async function stopContainersOf(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
-  if (!describeLab(lab.plan).hasContainers) return;
-  const states = await lab.driver.status(lab);
-  const nodes = members.filter(({ kind, name }) => kind === 'node' && states.get(name)?.state === 'running');
+  const nodes = await nodesWithContainers(lab, members);
   for (const group of ['ordinary', 'critical']) {
-    const request = (node: MemberPlan) => `${lab.driver.pathsOf(lab, node).data}/kubelet/lab-stop/${group}`;
     // A node that has just gone down has no containers left to stop.
-    await Promise.allSettled(nodes.map((node) => tellKubelet(lab, node, 'URG', request(node))));
+    await Promise.allSettled(nodes.map((node) => tellKubelet(lab, node, 'URG', MARK_FROZEN, group)));
   }
+}
+
+/**
+ * Restarts the kubelets that an interrupted command left frozen after `stopContainersOf`, so that they run their
+ * pods again. Returns the names of their nodes.
+ */
+export async function restartFrozenKubelets(lab: OpenLab, members: readonly MemberPlan[]): Promise<string[]> {
+  const nodes = await nodesWithContainers(lab, members);
+  // A node that has just gone down starts with a new kubelet.
+  const results = await Promise.allSettled(
+    nodes.map((node) => tellKubelet(lab, node, 'TERM', ONLY_IF_FROZEN)),
+  );
+  return nodes.flatMap(({ name }, at) => {
+    const result = results[at];
+    return result?.status === 'fulfilled' && result.value?.includes('frozen') ? name : [];
+  });
 }
 
 /**

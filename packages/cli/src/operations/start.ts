@@ -24,7 +24,7 @@ import {
 } from '@kubelab/lab/plan';
 import { standardUmask, startProxy } from '@kubelab/lab/processes';
 import { labSite, saveFirstReady, SaveFolder } from '@kubelab/lab/saves';
-import { setStopping, stopContainersOf } from '../cluster/end-pods.ts';
+import { restartFrozenKubelets, setStopping, stopContainersOf } from '../cluster/end-pods.ts';
 import { FailingMembers } from '../cluster/failing.ts';
 import {
   controllersReady,
@@ -61,6 +61,7 @@ export async function startLab(lab: OpenLab, report: Reporter): Promise<StartedL
 export async function startMembers(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
   // A lab that an earlier version created may lack certificates that this version needs.
   await completePki(lab);
+  await restartFrozenKubelets(lab, members);
   await operate(lab, members, 'start');
   const nodes = members.filter(({ kind }) => kind === 'node');
   await inTurns(nodes, (node) => setStopping(lab, node, false));
@@ -68,8 +69,8 @@ export async function startMembers(lab: OpenLab, members: readonly MemberPlan[])
 
 /**
  * Starts every member that the user has not stopped, and waits until the nodes are Ready and DNS responds. Standby replicas start last. A
- * member that is already running is left alone, unless this call renews its certificates. `waitMs` is how long to wait for each
- * part of the lab to become ready.
+ * member that is already running is left alone, unless this call renews its certificates or its kubelet is frozen.
+ * `waitMs` is how long to wait for each part of the lab to become ready.
  */
 export async function bringUp(lab: OpenLab, report: Reporter, waitMs = READY_MS): Promise<StartedLab> {
   using _umask = standardUmask();
@@ -93,6 +94,7 @@ async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Pro
   const before = await driver.status(lab);
   await requireFreePort(lab, before);
   const failing = new FailingMembers(lab, before);
+  const thawed = await restartFrozenKubelets(lab, plan.members);
   // Find the static pod manifests that the user has removed, to warn about them. They are not restored, because starting a systemd node
   // should behave like rebooting a real machine.
   const removed = describeLab(plan).hasSystemd ? await withoutManifests(lab) : [];
@@ -100,7 +102,7 @@ async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Pro
     report.warn(
       `warning: the manifest of ${name} is missing on ${host}: run "kubelab start ${name}${nameFlag(plan)}" to put it back`,
     );
-  const { steps, withoutPlugin } = startSteps({ lab, failing, waitMs }, { before, removed }, sinceMs);
+  const { steps, withoutPlugin } = startSteps({ lab, failing, waitMs }, { before, removed, thawed }, sinceMs);
   await report.runSteps(steps, plan).catch(async (error: unknown) => {
     const explanation = await explainFailure(lab, failing);
     if (explanation !== '') report.warn(explanation.replace(/\n$/, ''));
@@ -113,7 +115,11 @@ async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Pro
 /** Returns the steps that start the lab. Also returns the list `withoutPlugin`, which the steps fill in as they run. */
 function startSteps(
   waiter: Omit<Waiter, 'tell'>,
-  { before, removed }: { before: ReadonlyMap<string, MemberStatus>; removed: readonly MemberPlan[] },
+  {
+    before,
+    removed,
+    thawed,
+  }: { before: ReadonlyMap<string, MemberStatus>; removed: readonly MemberPlan[]; thawed: readonly string[] },
   sinceMs: number,
 ) {
   const { lab } = waiter;
@@ -125,7 +131,9 @@ function startSteps(
   const first = firstToStart(plan, needed);
   const stateOf = (name: string) => before.get(name)?.state ?? 'down';
   const started = new Set(
-    wanted.map(({ name }) => name).filter((name) => ['down', 'restarting'].includes(stateOf(name))),
+    wanted
+      .map(({ name }) => name)
+      .filter((name) => ['down', 'restarting'].includes(stateOf(name)) || thawed.includes(name)),
   );
   const hasOwnCni = plan.cni === 'none';
   const { managesMembers, hasEmbeddedEtcd, hasBuiltInRoles, hasBuiltInCni, canBeSaved } = describeLab(plan);
@@ -229,6 +237,7 @@ function startSteps(
 async function startJoined(lab: OpenLab): Promise<readonly string[]> {
   await lab.driver.clearLeftovers(lab);
   await lab.driver.prepare(lab, () => undefined);
+  await restartFrozenKubelets(lab, lab.plan.members);
   await lab.driver.start(lab, lab.plan.members);
   return [];
 }

@@ -1,7 +1,8 @@
 /**
  * Stops the containers when the whole lab stops. Unlike a node shutdown, this fails no pod and writes no
  * status, so the pods run again when the lab starts. `kubelab stop` creates a request file for each group of
- * pods in turn and signals the kubelet, which deletes the file when the group has stopped.
+ * pods in turn and signals the kubelet, which deletes the file when the group has stopped. The command
+ * also leaves a file there that makes `kubelab start` restart this kubelet, in case the lab never stops.
  */
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -28,11 +29,15 @@ const interruptedOf = (rootDir: string) => join(rootDir, 'interrupted-containers
 const readIds = async (rootDir: string) => (await textOrEmpty(interruptedOf(rootDir))).split('\n');
 
 /**
- * Announces that the kubelet takes requests, and returns the runtime that it must use. A Job's container may
- * exit with 0 on SIGTERM without having done its work, so that runtime reports it as interrupted.
+ * Announces that the kubelet takes requests, deletes those for the previous kubelet, and returns the runtime that
+ * it must use. A Job's container may exit with 0 on SIGTERM without having done its work, so that runtime
+ * reports it as interrupted.
  */
 export async function prepareLabStop(runtime: Runtime, rootDir: string): Promise<Runtime> {
   await mkdir(requestsOf(rootDir), { recursive: true });
+  for (const name of await namesIn(requestsOf(rootDir)))
+    await rm(join(requestsOf(rootDir), name), { force: true });
+
   const ids = new Set(await readIds(rootDir));
   const marked = (run: ContainerRecord) =>
     run.state === 'exited' && ids.has(run.id) ? { ...run, ...INTERRUPTED } : run;
