@@ -86,10 +86,11 @@ function droppedBesideNftables(policy: string | undefined, { active, forward = '
   if (/^-A FORWARD (-i br-\S+ )?-j ACCEPT$/m.test(forward)) return undefined;
 
   const isCertain = policy !== undefined && !/^-A FORWARD (?!-j DOCKER-USER$)/m.test(forward);
+  const allow = hasUfw ? 'ufw default allow routed' : 'iptables -P FORWARD ACCEPT';
   return {
     level: isCertain ? 'wrong' : 'warning',
     problem: `Docker uses nftables, so a DROP policy in iptables ${isCertain ? 'blocks' : 'can block'} its containers' traffic`,
-    mend: `run "sudo ${hasUfw ? 'ufw default allow routed' : 'iptables -P FORWARD ACCEPT'}", or switch Docker's firewall-backend to iptables`,
+    mend: `run "sudo ${allow}", or switch Docker's firewall-backend to iptables`,
   } as const;
 }
 
