@@ -169,7 +169,7 @@ test('a damaged response is either rejected, or encoded again with the same reco
     query,
     ...Object.values(RECORDS).map(([type, ...data]) => record(ASKED, type, ...data)),
   );
-  const asked = { packet: decode(query), transport: 'tcp' } as Query;
+  const asked = { packet: decode(query), transport: 'tcp' } as unknown as Query;
   let accepted = 0;
   for (let round = 0; round < 3000; round++) {
     const message = Buffer.from(valid);
