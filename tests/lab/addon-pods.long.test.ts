@@ -7,7 +7,7 @@ import { TestLab } from '../support/lab.ts';
 import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 
 // The tests break the pods of the add-ons.
-expectWarnings(FAILING_PODS);
+expectWarnings(FAILING_PODS, /"component":"kube-proxy".*"start failed"/);
 
 const SIZE = ['--control-plane', 'pods', '--etcd', '1', '--apiservers', '1', '--nodes', '1'];
 const SLOW = { timeoutMs: 900_000 };

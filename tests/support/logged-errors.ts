@@ -74,7 +74,7 @@ async function unexpectedIn(log: string, folder: string): Promise<string[]> {
 /** Reads the log files in the lab's folder, and the logs of the members that run in containers. */
 async function readLogs(folder: string) {
   const { LabFolder, openFolder } = await import('@kubelab/lab');
-  const { describeLab } = await import('@kubelab/lab/plan');
+  const { addonLogCommand, describeLab } = await import('@kubelab/lab/plan');
   const failures: unknown[] = [];
   const failed = (error: unknown) => void failures.push(error);
   const named = async (name: string, log: Promise<string>) =>
@@ -90,7 +90,8 @@ async function readLogs(folder: string) {
 
   const { needsEngine, members } = describeLab(state.plan);
   const inContainers = members.filter(({ runsAs }) => needsEngine || runsAs === 'static-pod');
-  if (inContainers.length === 0) return { files, isolated: '', failures };
+  const addons = addonLogCommand(state.plan);
+  if (inContainers.length === 0 && addons === undefined) return { files, isolated: '', failures };
 
   // Opening a lab selects its engine, which must not affect the test's other labs.
   const { DOCKER_HOST } = process.env;
@@ -100,6 +101,21 @@ async function readLogs(folder: string) {
       named(member.name, lab.driver.logCommand(lab, member, false).then(outputOf)),
     ),
   );
+  if (addons !== undefined) {
+    const states = await lab.driver.status(lab).catch(failed);
+    for (const node of members.filter(
+      ({ name, kind }) => kind === 'node' && states?.get(name)?.state === 'running',
+    )) {
+      const log = lab.driver.shellCommand(lab, node, addons).then(outputOf);
+      // Remove the container runtime's prefix.
+      logs.push(
+        await named(
+          node.name,
+          log.then((text) => text.replaceAll(/^\S+ std\w+ [FP] /gm, '')),
+        ),
+      );
+    }
+  }
   if (DOCKER_HOST === undefined) delete process.env.DOCKER_HOST;
   else process.env.DOCKER_HOST = DOCKER_HOST;
   return { files, isolated: logs.join(''), failures };

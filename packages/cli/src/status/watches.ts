@@ -42,12 +42,15 @@ async function readReports(lab: OpenLab, states: ReadonlyMap<string, MemberStatu
   );
 
   const unread: string[] = [];
+  // Members that share a container also share its log.
+  const logs = new Map<string, Promise<string>>();
   const check = async (member: MemberDescription) => {
     const { name, kind, canStopAlone } = member;
     try {
-      const log = await recentLog(lab, member, states.get(name)?.container, fromMs);
-      // Members that share a container also share its log.
-      return failingWatchesIn(name, log, fromMs).filter(
+      const container = states.get(name)?.container;
+      const log = logs.get(container ?? name) ?? recentLog(lab, member, container, fromMs);
+      logs.set(container ?? name, log);
+      return failingWatchesIn(name, await log, fromMs).filter(
         ({ component }) => canStopAlone || component === kind,
       );
     } catch (error) {
