@@ -3,10 +3,10 @@ import { after, before, describe, test } from 'node:test';
 import { must } from '@kubelab/component-base';
 import { EtcdctlPair, type Said } from '../testing/etcdctl-pair.ts';
 import { RawClient } from '../testing/raw-client.ts';
-import { isInstalled } from '../testing/targets.ts';
+import { isEtcd34, isInstalled } from '../testing/targets.ts';
 
 /**
- * Runs every etcdctl 3.4 command with its flags against a real etcd and against etcd-lite, in a fixed order. Compares the exit codes,
+ * Runs every etcdctl command with its flags against a real etcd and against etcd-lite, in a fixed order. Compares the exit codes,
  * stdout and stderr. Other files test user management, membership changes and a three-member cluster with TLS.
  */
 interface Step {
@@ -160,7 +160,9 @@ const LEASES: readonly Step[] = [
   step('lease grant -- -5'),
 ];
 
-const HEADER = { ours: { code: 0 }, because: 'etcd 3.4 omits the header, which crashes its client' };
+const HEADER = isEtcd34
+  ? { differs: { ours: { code: 0 }, because: 'etcd 3.4 omits the header, which crashes its client' } }
+  : {};
 
 const UPKEEP: readonly Step[] = [
   step('compaction'),
@@ -176,8 +178,8 @@ const UPKEEP: readonly Step[] = [
   step('defrag --endpoints=127.0.0.1:$nobody,$at --command-timeout=1s'),
   step('alarm list'),
   step('alarm disarm'),
-  step('alarm list -w json', { differs: HEADER }),
-  step('alarm list -w fields', { differs: HEADER }),
+  step('alarm list -w json', HEADER),
+  step('alarm list -w fields', HEADER),
   step('alarm nonsense'),
   ...inEveryForm('member list').filter(({ words }) => !words.includes('protobuf')),
   ...['simple', 'json', 'table', 'fields'].map((form) => step(`endpoint health -w ${form}`)),

@@ -30,6 +30,16 @@ const NORMALISATIONS: readonly (readonly [RegExp, string, because: string])[] = 
     'endpoint://client',
     'the client gives its connections random names',
   ],
+  [
+    /etcd-endpoints:\/\/0x[0-9a-f]+/g,
+    'etcd-endpoints://client',
+    'etcdctl 3.5 names them after a memory address',
+  ],
+  [
+    /(?<=handshake failed: )(EOF|tls: first record does not look like a TLS handshake)/g,
+    'not TLS',
+    'on a plain port, etcd closes the connection of a TLS client, and etcd-lite responds first',
+  ],
   [/"(cluster_id|member_id|ID|leader)":\d+/g, '"$1":…', 'ids are derived from addresses and the time'],
   [/^"(\w*ID|Leader)" ?: ?\d+$/gm, '"$1" : …', 'the same in the fields format'],
   [/("Lease" : |"id":)[1-9]\d*/g, '$1…', 'an id of a lease'],
