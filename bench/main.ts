@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
+import { resolveCommit, runAgainst } from './against.ts';
 import { type Measure, type Row, verdictOf } from './core/measure.ts';
 import { HEADER, renderRows } from './core/table.ts';
 import { BESIDE_ROWS } from './measures/beside.ts';
@@ -8,8 +9,9 @@ import { SHAPE_ROWS } from './measures/shapes.ts';
 import { driversHere } from './support/drivers.ts';
 import { machine } from './support/machine.ts';
 
-const USAGE = `usage: npm run bench [-- name …] [-- --json FILE] [-- --pods N]
+const USAGE = `usage: npm run bench [-- name …] [-- --json FILE] [-- --pods N] [-- --against COMMIT]
 ${measures.map(({ name, summary }) => `  ${name.padEnd(10)} ${summary}`).join('\n')}
+  --against COMMIT  also run the benchmarks in that commit, in --rounds alternating rounds, and print the ratios
 flags for beside and shapes:
   --rows A,B  run only these rows
               beside: ${BESIDE_ROWS.join(', ')}
@@ -27,6 +29,16 @@ type Cleanup = () => Promise<void> | void;
 async function main(argv: readonly string[]): Promise<number> {
   const wanted = readArguments(argv);
   if (wanted === undefined) return 2;
+  if (wanted.commit !== undefined) {
+    const { commit, choices, pods, json } = wanted;
+    const flags = ['--rounds=1'];
+    if (choices.rows.length > 0) flags.push(`--rows=${choices.rows.join()}`);
+    if (choices.isAlone) flags.push('--alone');
+    if (pods !== undefined) flags.push(`--pods=${pods}`);
+    const names = wanted.measures.map(({ name }) => name);
+    return await runAgainst({ commit, names, rounds: choices.rounds, flags, json });
+  }
+
   const drivers = await driversHere();
   const cleanups: Cleanup[] = [];
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
@@ -81,6 +93,7 @@ async function cleanUp(cleanups: Cleanup[]): Promise<void> {
 
 const OPTIONS = {
   json: { type: 'string' },
+  against: { type: 'string' },
   rows: { type: 'string' },
   rounds: { type: 'string', default: '3' },
   pods: { type: 'string' },
@@ -108,7 +121,10 @@ function readArguments(argv: readonly string[]) {
       if (!/^[1-9]\d*$/.test(values[name] ?? '1')) throw new TypeError(`--${name} must be a positive number`);
     const pods = values.pods === undefined ? undefined : Number(values.pods);
     const choices = { rows, rounds: Number(values.rounds), isAlone: values.alone };
-    return { measures: picked, choices, pods, json: values.json };
+    const commit = values.against === undefined ? undefined : resolveCommit(values.against);
+    if (values.against !== undefined && commit === undefined)
+      throw new TypeError(`this clone does not have the commit "${values.against}"`);
+    return { measures: picked, choices, pods, json: values.json, commit };
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     process.stderr.write(`${error.message}\n${USAGE}`);

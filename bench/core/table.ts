@@ -23,7 +23,7 @@ export function renderRows(measure: string, rows: readonly Row[]): string {
 export const HEADER = renderCells(['benchmark', 'what', 'value', 'target', 'verdict', '']);
 
 /** Pads each cell to the width of its column. The last cell may be longer. */
-function renderCells(cells: readonly string[]): string {
+export function renderCells(cells: readonly string[]): string {
   return cells
     .map((cell, i) => cell.padEnd(WIDTHS[i] ?? 0))
     .join(' ')
