@@ -1,5 +1,7 @@
 import { Lease, Namespace, Node } from '@kubelab/api';
+import { must } from '@kubelab/component-base';
 import { NAMESPACE } from './manifests.ts';
+import { FAULT_WEIGHTS } from './rare-paths.ts';
 import { isPeriodic, type State } from './state.ts';
 import type { User } from './user.ts';
 import type { Caller } from './world/api-connection.ts';
@@ -14,7 +16,7 @@ const STORAGE = ['persistentvolumeclaims', 'persistentvolumes'];
 /** Injects one fault, and resolves when it is over. It calls `tell` if it found something to break. */
 type Fault = (tell: (target: string, forMs?: number) => void) => Promise<void>;
 
-/** Returns a function that injects a random fault. Each seed uses only some types, so that they repeat more often. */
+/** Returns a function that injects a random fault. The faults are dealt like shuffled cards, so that each seed has many types. */
 export function nemesis(world: World, cluster: Cluster, state: State, user: User) {
   const { api, apiservers, clocks, etcd, network, nodes, processes } = cluster;
   const named = (name?: string) => processes.find((one) => one.name === name);
@@ -71,16 +73,63 @@ export function nemesis(world: World, cluster: Cluster, state: State, user: User
       const used = others.filter((plural) =>
         state.byUid.values().some(({ kind }) => `${kind?.toLowerCase()}s` === plural),
       );
-      const resource = world.pick(['pods', 'pods', 'nodes', ...used]);
-      const ms = world.between(100, 8000);
-      tell(`${resource} in ${name}`, ms);
-      network.block(resource, name, ms);
+      // A client that has fallen behind loses all its watches.
+      const resources = expires
+        ? new Set(['pods', 'nodes', ...used])
+        : [world.pick(['pods', 'pods', 'nodes', ...used])];
+      const ms = world.between(expires ? 2000 : 100, 8000);
+      tell(`${[...resources].join(', ')} in ${name}`, ms);
+      for (const resource of resources) network.block(resource, name, ms);
       await world.sleep(ms - 20);
       for (const connection of api.connections)
-        if (expires && connection.client.node === name) connection.expire(resource);
+        if (expires && connection.client.node === name)
+          for (const resource of resources)
+            connection.expire(resource, () => world.count('expired watch hides a deletion'));
     };
 
-  const faults: Record<string, Fault> = {
+  const delayEtcdWatch =
+    (expires: boolean): Fault =>
+    async (tell) => {
+      const [{ name }, ms] = [world.pick(apiservers), world.between(100, 6000)];
+      tell(name, ms);
+      network.block(STORE_WATCH, name, ms);
+      if (expires) etcd.memory.breakWatches();
+      await world.sleep(ms);
+    };
+
+  const partition =
+    (isOneWay: boolean): Fault =>
+    async (tell) => {
+      const process = anyProcess();
+      const { name } = process;
+      const servers = (world.chance(0.7) ? apiservers : [world.pick(apiservers)]).map((one) => one.name);
+      const others = apiservers.includes(process) ? ['etcd'] : servers;
+      const ms = durationFor(process);
+      tell(`${name} ${isOneWay ? 'does not hear' : 'is cut off from'} ${others.join(' and ')}`, ms);
+      for (const other of others) {
+        network.block(other, name, ms);
+        if (!isOneWay) network.block(name, other, ms);
+      }
+      await world.sleep(ms);
+    };
+
+  const killNode =
+    (isDeleted: boolean): Fault =>
+    async (tell) => {
+      const [node, ms] = [world.pick(nodes), outage()];
+      if (!node.isOn) return;
+      tell(node.name, ms);
+      await node.powerOff(world.chance(0.3));
+      await world.sleep(ms / 2);
+      const object = state.named(Node, node.name);
+      if (object !== undefined && !node.isOn && isDeleted)
+        while (state.byUid.has(object.metadata.uid) && !(await user.deleteNode(object)))
+          await world.sleep(1000);
+      await world.sleep(ms / 2);
+      node.powerOn();
+    };
+
+  const faults: Record<keyof typeof FAULT_WEIGHTS, Fault> = {
     'crash after a write': (tell) =>
       atWrite(async ({ caller, server }) => {
         const process = (world.chance(0.75) ? named(caller?.client) : undefined) ?? named(server);
@@ -171,33 +220,16 @@ export function nemesis(world: World, cluster: Cluster, state: State, user: User
     },
     'late watch': delayWatch(false),
     'expired watch': delayWatch(true),
-    async 'late etcd watch'(tell) {
-      const [{ name }, ms] = [world.pick(apiservers), world.between(100, 6000)];
-      const isCompacted = world.chance(0.2);
-      tell(isCompacted ? `${name}, after a compaction` : name, ms);
-      network.block(STORE_WATCH, name, ms);
-      if (isCompacted) etcd.memory.breakWatches();
-      await world.sleep(ms);
-    },
+    'late etcd watch': delayEtcdWatch(false),
+    'expired etcd watch': delayEtcdWatch(true),
     async pause(tell) {
       const process = anyProcess();
       const ms = durationFor(process);
       tell(process.name, ms);
       await pause(process, ms);
     },
-    async partition(tell) {
-      const process = anyProcess();
-      const { name } = process;
-      const servers = (world.chance(0.7) ? apiservers : [world.pick(apiservers)]).map((one) => one.name);
-      const others = apiservers.includes(process) ? ['etcd'] : servers;
-      const [ms, isOneWay] = [durationFor(process), world.chance(0.3)];
-      tell(`${name} ${isOneWay ? 'does not hear' : 'is cut off from'} ${others.join(' and ')}`, ms);
-      for (const other of others) {
-        network.block(other, name, ms);
-        if (!isOneWay) network.block(name, other, ms);
-      }
-      await world.sleep(ms);
-    },
+    partition: partition(false),
+    'one-way partition': partition(true),
     async restart(tell) {
       const process = anyProcess();
       tell(process.name);
@@ -211,19 +243,8 @@ export function nemesis(world: World, cluster: Cluster, state: State, user: User
       tell(node.name, ms);
       await pause({ run: node.engine }, ms);
     },
-    async 'node dies'(tell) {
-      const [node, ms] = [world.pick(nodes), outage()];
-      if (!node.isOn) return;
-      tell(node.name, ms);
-      await node.powerOff(world.chance(0.3));
-      await world.sleep(ms / 2);
-      const object = state.named(Node, node.name);
-      if (object !== undefined && !node.isOn && world.chance(0.15))
-        while (state.byUid.has(object.metadata.uid) && !(await user.deleteNode(object)))
-          await world.sleep(1000);
-      await world.sleep(ms / 2);
-      node.powerOn();
-    },
+    'node dies': killNode(false),
+    'node dies and is deleted': killNode(true),
     async 'node shuts down'(tell) {
       const [node, ms] = [world.pick(nodes), outage()];
       if (node.kubelet.run === undefined) return;
@@ -235,13 +256,12 @@ export function nemesis(world: World, cluster: Cluster, state: State, user: User
       node.powerOn();
     },
   };
-  const all = Object.entries(faults);
-  // Faults that hit a write reach the most error handling, so they are chosen twice as often.
-  const weighted = [...all, ...all.filter(([name]) => name.includes('write'))];
-  const chosen = Array.from({ length: 6 }, () => world.pick(weighted));
+  const deck = (Object.keys(faults) as (keyof typeof faults)[]).flatMap((name) =>
+    Array.from({ length: FAULT_WEIGHTS[name] }, () => name),
+  );
   return (): Promise<void> => {
-    const [name, inject] = world.pick(chosen);
-    return inject((target, ms) =>
+    const name = must(deck.splice(world.random.int(deck.length), 1)[0]);
+    return faults[name]((target, ms) =>
       world.announce('FAULT', name, ms === undefined ? target : `${target} for ${(ms / 1000).toFixed(1)} s`),
     );
   };

@@ -12,6 +12,7 @@ import { canary } from './manifests.ts';
 import { nemesis } from './nemesis.ts';
 import { RACES } from './races/index.ts';
 import { stageOf } from './races/stage.ts';
+import { countRareWrites } from './rare-paths.ts';
 import { State } from './state.ts';
 import { User } from './user.ts';
 import { blockingIo } from './world/blocking-io.ts';
@@ -39,7 +40,7 @@ const CONVERGENCE_MS = 420_000;
 const RACE_CONVERGENCE_MS = 45_000;
 /** Writes have stopped if there are none for this long. It exceeds the period of node status updates. */
 const QUIET_MS = 12_000;
-const STEPS = 8;
+const STEPS = 10;
 
 interface Scene {
   readonly world: World;
@@ -64,6 +65,7 @@ export async function simulateCluster(seed: number, onLine?: LineListener): Prom
   const scene = { world, cluster, state };
   checkSafety(world, state, cluster.nodes);
   checkInvariants(world, state, cluster.api);
+  countRareWrites(world, state);
 
   const recoveriesMs: number[] = [];
   let convergedMs = 0;

@@ -1,3 +1,4 @@
+import { RARE_PATHS, SHARE_MIN } from './rare-paths.ts';
 import type { ClusterResult } from './simulation.ts';
 
 /** One line of a results file. */
@@ -37,8 +38,27 @@ export function summary(records: readonly SeedRecord[]): string {
       `${timings} timings, recovery from a dead node: ${distribution(some, (one) => one.recoveriesMs)}`,
       `${timings} timings, convergence: ${distribution(some, (one) => (one.failure ? [] : [one.convergedMs]))}`,
     ]),
+    ...rarePaths(records),
     ...failed.map(({ seed }) => `replay: npm run sim:cluster -- --seed ${seed}`),
   ].join('\n');
+}
+
+/** Lists the rare paths, the rarest first. What a scripted race does is not counted. */
+function rarePaths(records: readonly SeedRecord[]): string[] {
+  const random = records.filter(({ counts }) => counts['race'] === undefined);
+  const rows = RARE_PATHS.map((name) => ({
+    name,
+    seeds: random.filter(({ counts }) => name in counts).length,
+  }));
+  return [
+    'rare paths, and the share of seeds in which they ran without a script:',
+    ...rows
+      .toSorted((a, b) => a.seeds - b.seeds)
+      .map(({ name, seeds }) => {
+        const percent = `${Math.floor((100 * seeds) / records.length)} %`.padStart(7);
+        return `${percent}  ${name}${seeds / records.length < SHARE_MIN ? ' (too rare)' : ''}`;
+      }),
+  ];
 }
 
 function distribution(

@@ -1,9 +1,11 @@
 import {
   claimNamesOf,
   ConfigMap,
+  controllerOf,
   CronJob,
   DaemonSet,
   Deployment,
+  EndpointSlice,
   isStatus,
   Job,
   type KubeObject,
@@ -139,7 +141,7 @@ export class User {
     );
     const remove = on([Deployment, StatefulSet, DaemonSet, Job, CronJob, Service], async (type, object) => {
       const orphans = [Deployment, StatefulSet, DaemonSet].some(({ kind }) => kind === type.kind)
-        ? ['Orphan']
+        ? ['Orphan', 'Orphan']
         : [];
       const propagationPolicy = world.pick(['Background', 'Foreground', ...orphans]);
       await this.#delete('delete a workload', type, object, { propagationPolicy });
@@ -171,9 +173,15 @@ export class User {
       attach,
       remove,
       remove,
+      remove,
+      () => this.#editOwned(),
+      () => this.#editOwned(),
+      () => this.#editOwned(),
+      () => this.#deleteOwned(),
       rare,
       () => this.#drain(),
-      () => this.createPod(URGENT, { priorityClassName: URGENT }, WHOLE_NODE),
+      () => this.#preempt(),
+      () => this.#preempt(),
       () => this.#changeServices(),
     ])();
   }
@@ -249,6 +257,55 @@ export class User {
 
   deleteNode(node: Node): Promise<boolean> {
     return this.#delete('delete a dead node', Node, node, { preconditions: { uid: node.metadata.uid } });
+  }
+
+  /** Creates an urgent pod that needs a whole node. If a node is already full, the pod asks for that one. */
+  #preempt(): Promise<boolean> {
+    const full = this.#state
+      .all(Pod)
+      .find(({ spec }) => spec.nodeName && spec.containers[0]?.resources?.requests);
+    const nodeSelector = full && { 'kubernetes.io/hostname': full.spec.nodeName };
+    return this.createPod(URGENT, { priorityClassName: URGENT, nodeSelector }, WHOLE_NODE);
+  }
+
+  /** Changes an object behind the back of the controller that owns it. The controller must repair the damage. */
+  async #editOwned(): Promise<void> {
+    const world = this.#world;
+    const edits = <T extends KubeObject>(type: ResourceType<T>, patch: object) =>
+      this.#owned(type).map((object) => ({ type: type as ResourceType, object, patch }));
+    // A pod with another label no longer matches its owner's selector, as when someone takes it out to debug it.
+    const relabel = { metadata: { labels: { app: 'debug' }, annotations: { [TEMPORARY]: '' } } };
+    const choices = [
+      edits(ReplicaSet, { spec: { replicas: world.random.int(4) } }),
+      edits(EndpointSlice, { endpoints: [{ addresses: ['192.0.2.1'] }] }),
+      edits(Pod, relabel),
+      edits(Pod, relabel),
+      edits(Pod, { metadata: { ownerReferences: null } }),
+    ].filter((some) => some.length > 0);
+    if (choices.length === 0) return this.apply();
+
+    const { type, object, patch } = world.pick(world.pick(choices));
+    await this.send('edit an owned object', `${nameOf(object)} ${JSON.stringify(patch)}`, (client) =>
+      client.patch(type, object.metadata, patch, { type: 'merge' }),
+    );
+  }
+
+  async #deleteOwned(): Promise<void> {
+    const choices = [
+      ...this.#owned(ReplicaSet).map((object) => ({ type: ReplicaSet as ResourceType, object })),
+      ...this.#owned(EndpointSlice).map((object) => ({ type: EndpointSlice as ResourceType, object })),
+    ];
+    if (choices.length === 0) return this.apply();
+
+    const { type, object } = this.#world.pick(choices);
+    await this.#delete('delete an owned object', type, object);
+  }
+
+  /** Leaves out the pods of Jobs, because the checks of a Job's counts assume that it keeps its pods. */
+  #owned<T extends KubeObject>(type: ResourceType<T>): T[] {
+    return this.#state
+      .all(type, NAMESPACE)
+      .filter((object) => ![undefined, Job.kind].includes(controllerOf(object)?.kind));
   }
 
   async #deleteNamespace(): Promise<void> {

@@ -29,6 +29,14 @@ interface Listener {
   readonly service: KubeApiService;
 }
 
+interface Watch {
+  readonly resource: string;
+  readonly pipe: Pipe;
+  readonly events: EventEmitter;
+  /** The deletions that the server has sent and the client has not received. */
+  deletionsOnTheWay: number;
+}
+
 /** The defaults of the gRPC client. */
 const KEEPALIVE_MS = 10_000;
 const KEEPALIVE_TIMEOUT_MS = 5000;
@@ -90,7 +98,7 @@ export class Connection {
   readonly #info: CallInfo;
   readonly #onClose = new Set<(error: Error) => void>();
   /** Each watch has its own pipe, because Kubernetes promises no order between two watches. */
-  readonly #watches = new Map<number, { resource: string; pipe: Pipe; events: EventEmitter }>();
+  readonly #watches = new Map<number, Watch>();
 
   constructor(api: ApiNetwork, client: Run, server: Listener) {
     this.client = client;
@@ -154,7 +162,14 @@ export class Connection {
       ended: new Promise((resolve) => this.#gone.signal.addEventListener('abort', resolve)),
       onMessage: (listener: typeof receive) => (receive = listener),
       write: (response: WatchResponse) => {
-        this.#watches.get(response.id)?.pipe.send(() => events.emit('data', response));
+        const watch = this.#watches.get(response.id);
+        if (watch === undefined) return true;
+        const deletions = response.type === 'DELETED' ? 1 : 0;
+        watch.deletionsOnTheWay += deletions;
+        watch.pipe.send(() => {
+          watch.deletionsOnTheWay -= deletions;
+          events.emit('data', response);
+        });
         return true;
       },
     };
@@ -164,17 +179,23 @@ export class Connection {
       if (request.start !== undefined) {
         const resource = request.start.path.split('/').at(-1) ?? '';
         const pipe = new Pipe(this.#api.network, this.#server.run, this.client, resource);
-        this.#watches.set(request.start.id, { resource, pipe, events });
+        this.#watches.set(request.start.id, { resource, pipe, events, deletionsOnTheWay: 0 });
       }
       this.#up.send(() => receive?.(request));
     };
   }
 
-  /** Ends the watches of a resource with 410 Gone. The client never sees the events that are still delayed. */
-  expire(resource: string): void {
+  /**
+   * Ends the watches of a resource with 410 Gone. The client never sees the events that are still delayed. Calls
+   * `onHiddenDeletion` if one of those is a deletion, which the client must then work out from a new list.
+   */
+  expire(resource: string, onHiddenDeletion?: () => void): void {
     for (const [id, watch] of this.#watches)
       if (watch.resource === resource)
-        this.#down.send(() => watch.events.emit('data', { id, type: 'ERROR', object: EXPIRED }));
+        this.#down.send(() => {
+          if (watch.deletionsOnTheWay > 0) onHiddenDeletion?.();
+          watch.events.emit('data', { id, type: 'ERROR', object: EXPIRED });
+        });
   }
 
   reset(): void {

@@ -19,7 +19,7 @@ export class World {
   readonly onLine: LineListener | undefined;
   /** The hash of all writes to etcd and their times, which identifies the run. */
   readonly hash = createHash('sha1');
-  /** How often each fault and each user action happened. */
+  /** How often each fault, user action and rare path happened. */
   readonly counts: Record<string, number> = {};
   failure: Error | undefined;
   readonly #startMs: number;
@@ -68,9 +68,13 @@ export class World {
     this.onLine?.(`${(this.nowMs / 1000).toFixed(3).padStart(8)}  ${who.padEnd(20)}  ${text}`, isDetail);
   }
 
+  count(name: string): void {
+    this.counts[name] = (this.counts[name] ?? 0) + 1;
+  }
+
   /** Notes and counts a fault or a user action. */
   announce(who: 'FAULT' | 'USER', name: string, detail: string): void {
-    this.counts[name] = (this.counts[name] ?? 0) + 1;
+    this.count(name);
     this.note(who, `${name}: ${detail}`);
   }
 
