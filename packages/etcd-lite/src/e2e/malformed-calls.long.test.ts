@@ -17,7 +17,7 @@ const garbage = frameOf(Buffer.from([0xff, 0xff]));
 
 type Words = readonly [status: string, text: string];
 
-/** `later` is the response of etcd 3.5, whose newer gRPC library has different messages. */
+/** `later` is the response of newer gRPC libraries. Whether etcd 3.5 gives it depends on how it was built. */
 const cases: readonly (readonly [title: string, call: RawRequest, ...Words, later?: Words])[] = [
   [
     'an unknown method',
@@ -94,11 +94,12 @@ for (const target of targets) {
       await store.stop();
     });
 
-    const isLater = target.name === 'etcd' && !isEtcd34;
+    const mayBeLater = target.name === 'etcd' && !isEtcd34;
     for (const [title, call, status, text, later] of cases) {
       test(`${title} gets the expected status`, async () => {
         const answer = await rawCall(session, call);
-        assert.deepEqual([answer.status, answer.text], isLater && later ? later : [status, text]);
+        const isLater = mayBeLater && answer.text === later?.[1];
+        assert.deepEqual([answer.status, answer.text], isLater ? later : [status, text]);
         assert.equal(answer.headers[':status'], 200);
         assert.equal(answer.resetCode, constants.NGHTTP2_NO_ERROR);
       });
