@@ -62,7 +62,7 @@ const WRITES: Readonly<Record<string, (change: Change) => boolean>> = {
     change.controller !== 'garbage-collector',
   'taint evicts a pod': (change) => deletesPod(change) && change.controller === 'taint-eviction-controller',
   'scheduler preempts a pod': (change) =>
-    deletesPod(change) && /^scheduler/.test(change.caller?.client ?? ''),
+    deletesPod(change) && change.caller?.client.startsWith('scheduler') === true,
   'leader changes': (change) =>
     isUpdate(change) && change.object.kind === 'Lease' && holderOf(change.before) !== holderOf(change.after),
 };

@@ -271,8 +271,8 @@ export class User {
   /** Changes an object behind the back of the controller that owns it. The controller must repair the damage. */
   async #editOwned(): Promise<void> {
     const world = this.#world;
-    const edits = <T extends KubeObject>(type: ResourceType<T>, patch: object) =>
-      this.#owned(type).map((object) => ({ type: type as ResourceType, object, patch }));
+    const edits = (type: ResourceType, patch: object) =>
+      this.#owned(type).map((object) => ({ type, object, patch }));
     // A pod with another label no longer matches its owner's selector, as when someone takes it out to debug it.
     const relabel = { metadata: { labels: { app: 'debug' }, annotations: { [TEMPORARY]: '' } } };
     const choices = [
@@ -291,10 +291,9 @@ export class User {
   }
 
   async #deleteOwned(): Promise<void> {
-    const choices = [
-      ...this.#owned(ReplicaSet).map((object) => ({ type: ReplicaSet as ResourceType, object })),
-      ...this.#owned(EndpointSlice).map((object) => ({ type: EndpointSlice as ResourceType, object })),
-    ];
+    const choices = [ReplicaSet, EndpointSlice].flatMap((type: ResourceType) =>
+      this.#owned(type).map((object) => ({ type, object })),
+    );
     if (choices.length === 0) return this.apply();
 
     const { type, object } = this.#world.pick(choices);
@@ -302,7 +301,7 @@ export class User {
   }
 
   /** Leaves out the pods of Jobs, because the checks of a Job's counts assume that it keeps its pods. */
-  #owned<T extends KubeObject>(type: ResourceType<T>): T[] {
+  #owned(type: ResourceType): KubeObject[] {
     return this.#state
       .all(type, NAMESPACE)
       .filter((object) => ![undefined, Job.kind].includes(controllerOf(object)?.kind));
