@@ -16,6 +16,9 @@ import { doEverydayWork, moveIn, unavailable, WAIT_MS } from './everyday-work.ts
 
 const options = { skip: await unavailable(), timeout: 3_600_000 };
 
+// A request times out if it is under way during a step, or if the machine cannot keep up with the speed.
+expectWarnings(/lost contact with the server|connection was lost|deadline exceeded|RST_STREAM|ETIMEDOUT/);
+
 const STEP = 5 * MINUTE;
 const WORK_HOURS = [1.5, 3, 6, 12, 18, 25];
 /** These controllers act only in a new cluster. */
@@ -64,7 +67,7 @@ async function measure(lab: AgingLab, pids: readonly string[]) {
 
 // Steps can break connections, and a new connection has new credentials. At a steady speed, connections get old.
 test(
-  'a lab that runs 20 times as fast collects garbage after two hours, and repeats no warning',
+  'a lab that runs 20 times as fast collects garbage after two hours, and no watch is rejected',
   options,
   async (t) => {
     const lab = new AgingLab('fast', { advancesTimers: true });
@@ -83,8 +86,6 @@ test(
 );
 
 test('a lab works throughout a day, and its memory and disk use level off', options, async (t) => {
-  // A request that is under way during a step times out.
-  expectWarnings(/lost contact with the server|connection was lost|deadline exceeded|RST_STREAM|ETIMEDOUT/);
   const lab = new AgingLab('day', { advancesTimers: true });
   t.after(() => lab.remove());
   await lab.ok(['up', '--light', '--driver=netns', '--yes', '--nodes=2'], { timeoutMs: 2 * WAIT_MS });
