@@ -107,6 +107,7 @@ export async function doEverydayWork(lab: TestLab & { readonly nowMs: number }, 
   );
   await round.kubectl(`delete ${clusterScoped.join(' ')} namespace/${name} ${WAIT}`);
   await round.expect('pv', '.items[*].spec.claimRef.namespace', /^default$/);
+  assert.doesNotMatch(await lab.ok(['status', '--json']), /failingWatches|uncheckedWatches|problems/);
 }
 
 async function checkResidents(lab: TestLab, nowMs: () => number): Promise<void> {
