@@ -288,7 +288,8 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     const { code, stderr } = await lab.kubelab(['up', '--proxy-mode', 'userspace'], SLOW);
     assert.equal(code, 0, stderr);
     assert.match(stderr, /the manifest of scheduler-1 is missing on node-1/);
-    assert.doesNotMatch(await ssh('node-1', `ls /opt ${manifests}`), /etcd\.db|kube-scheduler/);
+    assert.match(await ssh('node-1', 'ls /opt'), /etcd\.db/);
+    assert.doesNotMatch(await ssh('node-1', `ls ${manifests}`), /kube-scheduler/);
     await kubectl('get configmap restored');
     await lab.ok(['start', 'scheduler-1']);
     assert.match(await ssh('node-1', `ls ${manifests}`), /kube-scheduler/);
