@@ -10,6 +10,19 @@ fail() { echo "error: $*" >&2; exit 1; }
 # The paths that Docker and kubelab write themselves.
 own='/kubelab/\.cache|/etc/(kubelab|machine-id|docker|crictl\.yaml|nerdctl)|/opt/containerd|/run'
 
+# This container has a node's new volumes.
+helper=kubelab-keep-files
+remove_helper() { docker rm --force $helper >/dev/null 2>&1 || true; }
+trap remove_helper EXIT
+remove_helper
+
+# A pipeline only fails with its last command, so both commands report a failure through descriptor 3.
+copy() {
+  [ -z "$({
+    { docker cp "$1:$2" - || echo failed >&3; } | docker cp - "$helper:${2%/*}/" >&2 || echo failed
+  } 3>&1)" ]
+}
+
 volumes=$("$@" config --volumes)
 nodes=$(echo "$volumes" | sed -n 's/_mnt$//p' | sort)
 [ -n "$nodes" ] || fail 'docker-compose.yml has no volumes for the files of nodes: update your clone first'
@@ -21,20 +34,20 @@ for node in $nodes; do
   mounts=$(docker inspect --format '{{range .Mounts}} {{.Name}}{{end}} ' "$container")
   case $mounts in *"${node}_mnt "*) echo "$node already has its volumes"; continue ;; esac
 
-  # The volume node-1_etc_kubernetes holds /etc/kubernetes. Only changed folders are copied, because tar fails
-  # for a missing one.
+  # The volume node-1_etc_kubernetes holds /etc/kubernetes. /var is copied in parts, because the node's data
+  # volumes are mounted inside it.
   kept=$(echo "$volumes" | sed -n "s/^${node}_//p" | tr _ / | paste -s -d '|' -)
   changes=$(docker diff "$container")
-  folders=$(echo "$changes" | sed -En "s#^[AC] /($kept)\$#\\1#p")
+  paths=$(echo "$changes" | sed -En "s#^[AC] (/($kept|var(/lib)?/[^/]+))\$#\\1#p" |
+    sed -E '\#^/var(/lib(/kubelab|/shared-volumes)?)?$#d')
 
-  # A pipeline only reports the failure of its last command, so the first one reports its own through
-  # descriptor 3.
-  failure=$({
-    { docker export "$container" || echo export >&3; } |
-      "$@" run --rm --no-deps -T --entrypoint tar "$node" -C / --numeric-owner -xpf - $folders >&2 || echo tar
-  } 3>&1)
-  [ -z "$failure" ] || fail "the files of $node were not copied: fix the error above, and run this again before \"$* up\""
-  echo "$node: copied" $folders
+  "$@" run --no-deps -T --name $helper --entrypoint true "$node" </dev/null
+  echo "$paths" | while IFS= read -r path; do
+    [ -z "$path" ] || copy "$container" "$path" ||
+      fail "$path of $node was not copied: fix the error above, and run this again before \"$* up\""
+  done
+  remove_helper
+  echo "$node: copied"
 
   echo "$changes" | sed -n 's/^A //p' | grep -Ev "^($own|/($kept))(/|\$)" | sort |
     awk -v node="$node" 'last == "" || index($0, last "/") != 1 { last = $0; print node ": not kept: " $0 }'

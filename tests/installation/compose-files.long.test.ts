@@ -38,6 +38,7 @@ suite("a node's files with Compose", { skip, timeout: 3_600_000 }, () => {
     kubelab: (words) => run([join(ROOT, 'kubelab'), ...words]),
     kubectl: (words, input) => run(['kubectl', '--kubeconfig=lab/kubeconfig', ...words], input),
   };
+  const onNode2 = (script: string) => tools.kubelab(['shell', 'node-2', '--', 'sh', '-ec', script]);
   const keepFiles = ['sh', join(ROOT, 'scripts/keep-compose-files.sh'), ...COMPOSE];
 
   before(async () => {
@@ -53,7 +54,8 @@ suite("a node's files with Compose", { skip, timeout: 3_600_000 }, () => {
     await writeTestImage(join(folder, 'web.tar'), busybox ?? '');
     await tools.kubelab(['load', 'web.tar']);
     checkFiles = await fillNode(tools, join(ROOT, 'NOTICE'), { isCompose: true });
-    await tools.kubelab(['shell', 'node-2', '--', 'mkdir', '-p', '/opt/mine/inner']);
+    await onNode2('mkdir -p /opt/mine/inner');
+    await onNode2('echo linked >/srv/a; ln /srv/a /tmp/b; ln /srv/a "/var/c d"');
   });
   after(async () => {
     await attempt([...COMPOSE, 'down', '--volumes']);
@@ -69,6 +71,7 @@ suite("a node's files with Compose", { skip, timeout: 3_600_000 }, () => {
     await run([process.execPath, join(ROOT, 'images/build.ts')]);
     await run([...COMPOSE, 'up', '--detach']);
     await checkFiles();
+    assert.equal(await onNode2('cat /srv/a /tmp/b "/var/c d"'), 'linked\n'.repeat(3));
   });
 
   test('they outlast a repeated upgrade step, and "docker compose down"', async () => {

@@ -3,6 +3,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { posix } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { isWithin } from '../../core/mounts.ts';
@@ -45,16 +46,30 @@ export async function copyChanges(from: string, to: string): Promise<string[]> {
   const updated = await updatedPaths(old.image, next.image, programs);
   const wanted = new Set(changed.filter((path) => !updated.has(path)).map(comparable));
 
-  // The engine would write through a bind mount, into a folder of the host.
-  const binds = next.mounts.filter(({ Type }) => Type === 'bind').map(({ Destination }) => Destination);
+  const mounts = next.mounts.toSorted((a, b) => b.Destination.length - a.Destination.length);
+  const mountOf = (path: string) => mounts.find(({ Destination }) => isWithin(path, Destination));
   const leftOut: string[] = [];
-  await copyEntries(from, to, ({ path, isFolder }) => {
+  const unlinked: string[] = [];
+  await copyEntries(['export', from], `${to}:/`, ({ path, isFolder, linkedPath }) => {
     if (updated.has(path) && !isFolder) leftOut.push(path);
     if (!wanted.has(comparable(path))) return false;
-    const bind = binds.find((each) => isWithin(path, each));
-    if (bind !== undefined && !isFolder) throw new Error(`the new mount at ${bind} would hide ${path}`);
-    return bind === undefined;
+
+    // The engine would write through a bind mount, into a folder of the host.
+    const mount = mountOf(path);
+    if (mount?.Type === 'bind') {
+      if (isFolder) return false;
+      throw new Error(`the new mount at ${mount.Destination} would hide ${path}`);
+    }
+
+    if (linkedPath === undefined) return true;
+    const canLink = wanted.has(comparable(linkedPath)) && mountOf(linkedPath) === mount;
+    if (!canLink) unlinked.push(path);
+    return canLink;
   });
+
+  // A hard link becomes a copy if its other name is on another volume, or was not copied.
+  for (const path of unlinked)
+    await copyEntries(['cp', `${from}:${path}`, '-'], `${to}:${posix.dirname(path)}`, () => true);
   return leftOut;
 }
 
@@ -97,10 +112,14 @@ async function updatedPaths(old: string, next: string, paths: readonly string[])
   return new Set(paths.filter((_, index) => after[index] !== null && after[index] !== before?.[index]));
 }
 
-/** Streams the entries from one container to the other, so that they are never unpacked on the host. */
-async function copyEntries(from: string, to: string, isWanted: (entry: TarEntry) => boolean): Promise<void> {
-  const reader = spawn('docker', ['export', from], { stdio: ['ignore', 'pipe', 'pipe'] });
-  const writer = spawn('docker', ['cp', '-', `${to}:/`], { stdio: ['pipe', 'ignore', 'pipe'] });
+/** Streams entries of the archive that `docker <read>` prints, so that none is unpacked on the host. */
+async function copyEntries(
+  read: readonly string[],
+  target: string,
+  isWanted: (entry: TarEntry) => boolean,
+): Promise<void> {
+  const reader = spawn('docker', read, { stdio: ['ignore', 'pipe', 'pipe'] });
+  const writer = spawn('docker', ['cp', '-', target], { stdio: ['pipe', 'ignore', 'pipe'] });
   const failures = [writer, reader].map(async (child) => {
     const [message] = await Promise.all([text(child.stderr), once(child, 'close')]);
     if (child.exitCode === 0 || child.killed) return undefined;

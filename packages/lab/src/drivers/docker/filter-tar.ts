@@ -3,6 +3,7 @@
  * attributes that are not UTF-8.
  */
 const BLOCK_BYTES = 512;
+const HARD_LINK_TYPE = '1';
 const FOLDER_TYPE = '5';
 /**
  * The types of the records that describe the next entry: a PAX header, and GNU's long name and long link
@@ -14,6 +15,8 @@ export interface TarEntry {
   /** The absolute path, without a trailing slash. */
   readonly path: string;
   readonly isFolder: boolean;
+  /** For a hard link, the path of the earlier entry that has the content. */
+  readonly linkedPath: string | undefined;
 }
 
 /** Yields an archive of the entries that `isWanted` selects. Throws if the input is incomplete. */
@@ -33,13 +36,17 @@ export async function* filterTar(
       const body = await input.read(padded(ownSize));
       records.push(body);
       if (type === 'x') extended = paxFields(body.subarray(0, ownSize));
-      if (type === 'L') extended.set('path', textAt(body, 0, ownSize));
+      else extended.set(type === 'L' ? 'path' : 'linkpath', textAt(body, 0, ownSize));
       continue;
     }
 
     const name = extended.get('path') ?? `${textAt(header, 345, 155)}/${textAt(header, 0, 100)}`;
-    const path = `/${name.replace(/^(\.?\/)+|\/$/g, '')}`;
-    const isKept = isWanted({ path, isFolder: type === FOLDER_TYPE });
+    const link = extended.get('linkpath') ?? textAt(header, 157, 100);
+    const isKept = isWanted({
+      path: absolute(name),
+      isFolder: type === FOLDER_TYPE,
+      linkedPath: type === HARD_LINK_TYPE ? absolute(link) : undefined,
+    });
     if (isKept) yield* records;
     for await (const part of input.parts(padded(Number(extended.get('size') ?? ownSize))))
       if (isKept) yield part;
@@ -48,6 +55,10 @@ export async function* filterTar(
 
   await input.drain();
   yield Buffer.alloc(2 * BLOCK_BYTES);
+}
+
+function absolute(name: string): string {
+  return `/${name.replace(/^(\.?\/)+|\/$/g, '')}`;
 }
 
 function padded(bytes: number): number {
