@@ -10,19 +10,6 @@ fail() { echo "error: $*" >&2; exit 1; }
 # The paths that Docker and kubelab write themselves.
 own='/kubelab/\.cache|/etc/(kubelab|machine-id|docker|crictl\.yaml|nerdctl)|/opt/containerd|/run'
 
-# This container has a node's new volumes.
-helper=kubelab-keep-files
-remove_helper() { docker rm --force $helper >/dev/null 2>&1 || true; }
-trap remove_helper EXIT
-remove_helper
-
-# A pipeline only fails with its last command, so both commands report a failure through descriptor 3.
-copy() {
-  [ -z "$({
-    { docker cp "$1:$2" - || echo failed >&3; } | docker cp - "$helper:${2%/*}/" >&2 || echo failed
-  } 3>&1)" ]
-}
-
 volumes=$("$@" config --volumes)
 nodes=$(echo "$volumes" | sed -n 's/_mnt$//p' | sort)
 [ -n "$nodes" ] || fail 'docker-compose.yml has no volumes for the files of nodes: update your clone first'
@@ -41,12 +28,14 @@ for node in $nodes; do
   paths=$(echo "$changes" | sed -En "s#^[AC] (/($kept|var(/lib)?/[^/]+))\$#\\1#p" |
     sed -E '\#^/var(/lib(/kubelab|/shared-volumes)?)?$#d')
 
-  "$@" run --no-deps -T --name $helper --entrypoint true "$node" </dev/null
+  # tar runs in a temporary container, which has the node's new volumes. A pipeline only fails with its last
+  # command, so the first one reports a failure through descriptor 3.
   echo "$paths" | while IFS= read -r path; do
-    [ -z "$path" ] || copy "$container" "$path" ||
-      fail "$path of $node was not copied: fix the error above, and run this again before \"$* up\""
+    [ -z "$path" ] || [ -z "$({
+      { docker cp "$container:$path" - </dev/null || echo failed >&3; } |
+        "$@" run --rm --no-deps -T --entrypoint tar "$node" -C "${path%/*}/" --numeric-owner -xpf - >&2 || echo failed
+    } 3>&1)" ] || fail "$path of $node was not copied: fix the error above, and run this again before \"$* up\""
   done
-  remove_helper
   echo "$node: copied"
 
   echo "$changes" | sed -n 's/^A //p' | grep -Ev "^($own|/($kept))(/|\$)" | sort |
