@@ -1,4 +1,6 @@
-/** Tests the replacement of a node's container with a small image. `node-files.long.test.ts` uses a whole lab. */
+/**
+ * Tests the replacement of a node's container with a small image. `node-files.long.test.ts` uses a whole lab.
+ */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';

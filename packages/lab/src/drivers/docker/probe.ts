@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { release } from 'node:os';
+import { hostname, release } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { harmless, ifMissing } from '@kubelab/component-base/errors';
 import { docker } from './engine.ts';
@@ -13,6 +13,7 @@ import {
   PODMAN_SOCKET,
   readEngine,
   refusalOf,
+  type RunningEngine,
   socketOf,
   USUAL_SOCKET,
 } from './core/engine.ts';
@@ -119,14 +120,16 @@ export async function engineKind(): Promise<EngineKind> {
       isRunning &&
       engine.isPodman !== true &&
       Number.parseInt(engine.version, 10) < DNS_OPTIONS_FIXED &&
-      (!engine.isHere || (await mayUseLoopbackResolver())),
+      (await mayUseLoopbackResolver(engine)),
   };
 }
 
-/** If kubelab runs in a container, the engine may be outside it and have other resolvers. */
-async function mayUseLoopbackResolver(): Promise<boolean> {
+async function mayUseLoopbackResolver({ isHere, info }: RunningEngine): Promise<boolean> {
+  // The resolvers are unknown if the engine is in a virtual machine, or outside the container that runs
+  // kubelab.
+  if (!isHere || info.Name !== hostname()) return true;
   const resolvers = (await readFile('/etc/resolv.conf', 'utf8').catch(ifMissing)) ?? '';
-  return existsSync('/.dockerenv') || /^\s*nameserver\s+127\./m.test(resolvers);
+  return /^\s*nameserver\s+127\./m.test(resolvers);
 }
 
 async function askEngine(endMs: number): Promise<EngineAnswers> {
