@@ -194,6 +194,10 @@ export class User {
         await this.#patch('uncordon', Node, node, { unschedulable: null });
     for (const pod of state.all(Pod))
       if (this.#strays.has(pod.metadata.uid)) await this.#delete('delete a stray pod', Pod, pod);
+    // A pod that has lost its owner cannot start if its claim was deleted with that owner.
+    for (const pod of state.all(Pod))
+      if (!controllerOf(pod) && claimNamesOf(pod).some((name) => !state.named(PersistentVolumeClaim, name)))
+        await this.#delete('delete a pod without a claim', Pod, pod);
     // As in Kubernetes, a pod in foreground deletion waits for the claim that it owns, which waits for the pod.
     for (const pod of state.all(Pod))
       if (
