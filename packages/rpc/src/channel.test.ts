@@ -5,6 +5,7 @@ import { type AddressInfo, createConnection, createServer, type Socket } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import * as grpc from '@grpc/grpc-js';
 import { eventually } from '@kubelab/component-base/testing';
@@ -183,6 +184,39 @@ for (const scheme of ['http', 'https']) {
     await Promise.all([put, new Promise((resolve) => socket.once('close', resolve))]);
   });
 }
+
+test('a channel that is closed after a refused attempt, or before its first, leaves no connection open', async (t) => {
+  let open = 0;
+  const mute = createServer((socket) => {
+    open++;
+    socket.on('error', () => undefined).on('close', () => open--);
+    t.after(() => socket.destroy());
+    socket.resume();
+  });
+  await once(mute.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => mute.close());
+  const { port } = mute.address() as AddressInfo;
+
+  mute.close();
+  const refused = channelTo(t, `http://127.0.0.1:${port}`);
+  await assert.rejects(refused.unary(kv, 'Put', {}), /ECONNREFUSED/);
+  refused.close();
+  await once(mute.listen(port, '127.0.0.1'), 'listening');
+  // grpc-js retries after about a second.
+  await delay(1500);
+
+  for (let ticks = 0; ticks < 4; ticks++) {
+    const channel = channelTo(t, `http://127.0.0.1:${port}`);
+    const put = assert.rejects(channel.unary(kv, 'Put', {}));
+    for (let tick = 0; tick < ticks; tick++) await new Promise((resolve) => process.nextTick(resolve));
+    channel.close();
+    await put;
+  }
+
+  // The server accepts connections in order, so it has seen the others once this one has ended.
+  await once(createConnection(port, '127.0.0.1').end().resume(), 'close');
+  await eventually('all connections are closed', () => open === 0);
+});
 
 test('calls keep failing fast with UNAVAILABLE if a server that refused a connection now accepts but never responds', async (t) => {
   const { server, port } = await ownServer(t);

@@ -37,7 +37,15 @@ export function grpcJsClient(url: string, options: ChannelOptions, signal: Abort
     `${SCHEME}:${url.startsWith('unix:') ? 'localhost' : hostPort(url)}`,
     isSecure(url) ? new CurrentCredentials(url, tls) : credentials.createInsecure(),
     {
-      [ADDRESS_OPTION]: { ...socketOptions(url), signal },
+      [ADDRESS_OPTION]: {
+        ...socketOptions(url),
+        // grpc-js retries a failed attempt once even after it is closed. With an aborted signal, `net.connect`
+        // reports an error but still connects, and nothing would close that socket.
+        get signal() {
+          signal.throwIfAborted();
+          return signal;
+        },
+      },
       'grpc.max_receive_message_length': -1,
       'grpc-node.flow_control_window': WINDOW_BYTES,
       'grpc.enable_channelz': 0,
