@@ -13,7 +13,6 @@ import {
   type WatchResponse,
 } from '@kubelab/rpc/etcd';
 import { BothStores, plain } from '../testing/both.ts';
-import { isEtcd34 } from '../testing/targets.ts';
 
 /** Runs the same watches and writes against etcd and etcd-lite. Each watch must receive the same events in the same order. */
 const b = bytesOf;
@@ -201,15 +200,14 @@ describe('watches receive the same responses from etcd-lite as from etcd', { ski
     }
   });
 
-  test('a negative revision is rejected immediately, as in later etcd releases (3.4 treats it as compacted)', async () => {
+  test('a negative revision is rejected immediately, as in later etcd releases (3.4 and 3.5.16 treat it as compacted)', async () => {
     await sendBoth({ createRequest: { key: b('b'), startRevision: -3 } });
     await eventually('a refusal', () => {
       const last = ours().announcements.at(-1);
       return last?.created && last.canceled && /revision has been compacted/.test(last.cancelReason);
     });
     await eventually('a cancellation', () => {
-      if (!isEtcd34)
-        return /revision has been compacted/.test(theirs().announcements.at(-1)?.cancelReason ?? '');
+      if (/revision has been compacted/.test(theirs().announcements.at(-1)?.cancelReason ?? '')) return true;
       const [created, cancelled] = theirs().announcements.slice(-2);
       return created?.created && cancelled?.canceled && cancelled.compactRevision > 0;
     });
