@@ -1,3 +1,4 @@
+// needs: engine
 /**
  * Tests the replacement of a node's container with a small image. `node-files.long.test.ts` uses a whole lab.
  */
