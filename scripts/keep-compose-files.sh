@@ -41,4 +41,4 @@ for node in $nodes; do
   echo "$changes" | sed -n 's/^A //p' | grep -Ev "^($own|/($kept))(/|\$)" | sort |
     awk -v node="$node" 'last == "" || index($0, last "/") != 1 { last = $0; print node ": not kept: " $0 }'
 done
-echo "Copy out anything that is not kept with \"$* cp\". Then run \"$* up --build\"."
+echo "Use \"$* cp\" to save any file that is listed as not kept. Then run \"$* up --build\"."

@@ -283,7 +283,7 @@ export const kubeletFlags = {
   'lost-path-warning': {
     type: 'string',
     description:
-      "if the node's root file system is temporary: the end of the Warning event for a pod that can write to it",
+      "text that is appended to the HostPathNotKept event; set it if the node's root file system is temporary",
   },
   'plugin-dir': {
     type: 'string',

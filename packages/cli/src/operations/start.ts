@@ -251,7 +251,7 @@ async function renewCertificates(lab: OpenLab, { warn }: Reporter, membersNowMs:
     await stopContainersOf(lab, lab.plan.members);
     await lab.driver.stopAll(lab);
     await ensurePki(lab, membersNowMs);
-    warn("Renewed the lab's certificates, which had less than 90 days left.");
+    warn("Renewed the lab's certificates, which had expired or had less than 90 days left.");
   }
 
   await refreshKubeconfig(lab).catch((error: unknown) =>

@@ -61,7 +61,7 @@ function output(words: readonly string[]): Promise<string> {
   return run(words, undefined, ANSWER_MS).catch((error: unknown) => {
     const isTimeout = error instanceof CommandError && error.isTimeout;
     throw isTimeout
-      ? new Error(`its log was not read within ${ANSWER_MS / 1000} s`, { cause: error })
+      ? new Error(`reading its log timed out after ${ANSWER_MS / 1000} s`, { cause: error })
       : error;
   });
 }

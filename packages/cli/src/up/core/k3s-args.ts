@@ -130,7 +130,7 @@ function withoutOwnFiles(flags: readonly ComponentFlag[], mounts: readonly NodeM
       return { ...flag, value: paths.map((path) => (isOwn(path) ? `${KUBEADM_PKI}/sa.pub` : path)).join() };
     const own = paths.find(isOwn);
     if (own === undefined) return flag;
-    flag.setting.ignore(`${own} is a file of k3s, which kubelab does not use`);
+    flag.setting.ignore(`${own} is created by k3s, and does not exist in a lab`);
     return [];
   });
 }

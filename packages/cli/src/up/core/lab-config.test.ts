@@ -264,7 +264,7 @@ suite("k3d's configuration files", () => {
       const { extraArgs, notices } = withArgs(own, more);
       assert.equal(extraArgs, undefined);
       assert.equal(notices.filter((notice) => notice.includes(' is ignored: ')).length, own.length);
-      assert.match(notices.join('\n'), /key-file is ignored: \S+service\.key is a file of k3s/);
+      assert.match(notices.join('\n'), /key-file is ignored: \S+service\.key is created by k3s/);
     }
 
     const keysOf = (...given: Parameters<typeof withArgs>) =>

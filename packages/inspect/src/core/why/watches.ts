@@ -19,7 +19,7 @@ export function explainWatches(failing: readonly FailingWatches[], nowMs: number
       `since: ${oldest.since.replace(/\.\d+Z$/, 'Z')} (${age} ago)`,
       `last error: ${oldest.error}`,
     ];
-    const answer = `The watches of ${who} keep failing, so changes to these resources are not noticed.`;
+    const answer = `The watches of ${who} keep failing, so changes to the watched resources are missed.`;
     explanations.set(component, sanitized(because('watch', answer, evidence, nextStep(oldest))));
   }
   return explanations;

@@ -58,7 +58,9 @@ export async function copyChanges(from: string, to: string): Promise<string[]> {
     const mount = mountOf(path);
     if (mount?.Type === 'bind') {
       if (isFolder) return false;
-      throw new Error(`the new mount at ${mount.Destination} would hide ${path}`);
+      throw new Error(
+        `the new mount at ${mount.Destination} would hide ${path}: move the file or change the mount`,
+      );
     }
 
     if (linkedPath === undefined) return true;

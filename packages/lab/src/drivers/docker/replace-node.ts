@@ -33,7 +33,7 @@ export async function replaceNode(name: string, create: (name: string) => Promis
     await docker('rm', '--force', next);
     throw new Error(
       `cannot keep the files of ${name}, so its container was not replaced: ${errorMessage(error)}. ` +
-        `Fix this and run the command again; to reach the files, run "docker start ${name}"`,
+        `Fix this and run the command again. To access the files, start the old container with "docker start ${name}"`,
       { cause: error },
     );
   });
@@ -49,7 +49,9 @@ export async function replaceNode(name: string, create: (name: string) => Promis
   await docker('rm', '--volumes', old);
 
   if (leftOut.length > 0)
-    process.stderr.write(`${name}: the new image replaces your version of ${shortList(leftOut)}\n`);
+    process.stderr.write(
+      `warning: ${name}: your changes to ${shortList(leftOut)} were not kept, because the new image has a different version\n`,
+    );
 }
 
 /**
