@@ -40,7 +40,8 @@ async function workCounts(lab: AgingLab): Promise<Map<string, string>> {
 /** Returns the IDs of the lab's Node.js processes. */
 async function pidsOf(lab: AgingLab): Promise<string[]> {
   const { stdout } = await execute('ps', ['-eww', '-o', 'pid=,args=']);
-  const own = stdout.split('\n').filter((line) => line.includes(lab.home) && /\.js\b/.test(line));
+  const own = stdout.split('\n').filter((line) => line.includes(lab.name) && /\.js\b/.test(line));
+  assert.match(own.join('\n'), /supervisor\.js/, 'the process of the control plane is included');
   return own.map((line) => line.trim().split(' ')[0] ?? '');
 }
 

@@ -81,7 +81,7 @@ export async function gatherView(lab: OpenLab, check = checkWatches): Promise<La
     readApi(lab, asked),
     check(lab, running),
   ]);
-  // If the API is down, it is no news that the components cannot reach it.
+  // If the API is down, do not also report that each component cannot reach it.
   const failing = checked.failing.filter(({ error }) => api.error === undefined || !UNREACHABLE.test(error));
   const watches = { ...checked, failing };
   // The rules of `why` take a while to load.
