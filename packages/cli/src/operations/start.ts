@@ -40,7 +40,6 @@ import { nameFlag } from '../core/text.ts';
 import { ensureClusterInfo } from '../join/cluster-info.ts';
 import { refreshKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import type { Reporter, Step } from '../reporter.ts';
-import { explainFailure } from '../up/explain-failure.ts';
 import { advertiseRegistry } from '../up/registry-hosting.ts';
 
 export interface StartedLab {
@@ -104,6 +103,7 @@ async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Pro
     );
   const { steps, withoutPlugin } = startSteps({ lab, failing, waitMs }, { before, removed, thawed }, sinceMs);
   await report.runSteps(steps, plan).catch(async (error: unknown) => {
+    const { explainFailure } = await import('../up/explain-failure.ts');
     const explanation = await explainFailure(lab, failing);
     if (explanation !== '') report.warn(explanation.replace(/\n$/, ''));
     throw error;

@@ -5,7 +5,6 @@ import { dirname, join, resolve } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { decodeText, readText } from '@kubelab/component-base/text';
 import type { LabConfig, NodeMount } from '@kubelab/lab/plan';
-import { expandK3dVariables } from './core/k3d-config.ts';
 
 export const FILE_BYTES_MAX = 1 << 20;
 const NO_CONFIG: LabConfig = { notices: [] };
@@ -34,6 +33,7 @@ function readFolder(folder: string, wanted: RegExp): Record<string, string> {
 
 export async function configOfText(text: string, path: string): Promise<LabConfig> {
   const { contentOf, yamlDocuments, yamlValue } = await import('../yaml-file.ts');
+  const { expandK3dVariables } = await import('./core/k3d-config.ts');
   const { readLabConfig } = await import('./core/lab-config.ts');
   const expanded = expandK3dVariables(text, process.env);
   // Allow duplicate keys in a patch, as kind does.

@@ -1,7 +1,6 @@
 import { harmless, UsageError } from '@kubelab/component-base';
 import { readText } from '@kubelab/component-base/text';
 import { LabFolder } from '@kubelab/lab';
-import { expandK3dVariables } from './core/k3d-config.ts';
 import { FILE_BYTES_MAX } from './config-file.ts';
 
 /**
@@ -27,6 +26,7 @@ async function existingLab(
   labName: (inFile: string | undefined) => string,
 ): Promise<string | undefined> {
   const { yamlValue } = await import('../yaml-file.ts');
+  const { expandK3dVariables } = await import('./core/k3d-config.ts');
   const { text } = expandK3dVariables(await readText(path, FILE_BYTES_MAX), process.env);
   const file = yamlValue(text, path) as { name?: string; metadata?: { name?: string } };
   const folder = new LabFolder(labName(file.metadata?.name ?? file.name));

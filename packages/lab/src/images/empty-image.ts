@@ -5,13 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { pack } from 'tar-stream';
 import { ImageStore } from './store.ts';
 
 /** Adds an image that contains only `/tmp` to the lab's image store, unless it is already there. */
 export async function writeEmptyImage(folder: string, name: string, entrypoint?: string): Promise<void> {
   const store = new ImageStore(folder);
   if ((await store.find(name)) !== undefined) return;
+
+  const { pack } = await import('tar-stream');
   const layer = pack();
   layer.entry({ name: 'tmp', type: 'directory', mode: 0o1777, mtime: new Date(0) });
   layer.finalize();
