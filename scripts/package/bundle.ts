@@ -3,7 +3,7 @@ import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { type Plugin, rolldown } from 'rolldown';
 import { COMPONENTS, sourceOf } from '../../packages/lab/src/self.ts';
 import { descriptionsAsFiles } from './descriptions.ts';
-import { builtinsOnDemand, SMALL_TEXT, TREESHAKE, tablesAsFiles } from './quick-start.ts';
+import { builtinsOnDemand, FEWER_FILES, SMALL_TEXT, TREESHAKE, tablesAsFiles } from './quick-start.ts';
 
 /**
  * Bundles the sources into one JavaScript file per process, one for the CLI and one for the library. Common code goes into shared chunks.
@@ -54,6 +54,7 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
   await rm(target, { recursive: true, force: true });
   const { output } = await build.write({
     ...SMALL_TEXT,
+    ...FEWER_FILES,
     dir: target,
     format: 'esm',
     chunkFileNames: 'shared/[name]-[hash].js',

@@ -18,6 +18,29 @@ export const TREESHAKE: TreeshakingOptions = {
 };
 
 /**
+ * Puts small modules that are mostly loaded together into one file. By default, nearly every shared module
+ * gets its own file, and Node.js needs almost a millisecond to resolve and load each one.
+ *
+ * A group also takes the modules that its members import, unless an earlier group has them.
+ */
+export const FEWER_FILES: OutputOptions = {
+  codeSplitting: {
+    groups: [
+      // The library imports this file, so it must stay apart from code that needs a recent Node.js.
+      { name: 'remove-tree', test: /\/component-base\/src\/remove-tree\.ts$/ },
+      {
+        name: 'base',
+        test: /\/component-base\/src\/(member|health|metrics|once-per|path-exists|read-at-most|tcp|text)\.ts$/,
+      },
+      // These would otherwise go to one of the larger groups below, which not all their users need.
+      { name: 'values', test: /\/(component-base\/src\/(ip|default-networks)|api\/src\/quantity)\.ts$/ },
+      { name: 'api-helpers', test: /\/api\/src\/(helpers\/|selectors\/|errors\.ts$|trace\.ts$)/ },
+      { name: 'lab-plan', test: /\/packages\/lab\/src\/core\// },
+    ],
+  },
+};
+
+/**
  * Emits ASCII-only output without comments. V8 keeps every file's source text in memory, and a single two-byte character makes it use two
  * bytes per character for the whole file.
  */
