@@ -63,10 +63,22 @@ function newRoot(): protobuf.Root {
   return made;
 }
 
-/** Returns the codec of a message type, adapted to kubelab's field types. */
+/**
+ * Returns the codec of a message type, adapted to kubelab's field types. The type is adapted on first use,
+ * because that generates code, and a process uses few of the messages of its services.
+ */
 export const codecFor = oncePer((type: protobuf.Type): Codec<unknown> => {
-  prepare(type);
-  return codecOf<unknown>(type);
+  let codec: Codec<unknown> | undefined;
+  const adapted = () => {
+    if (codec === undefined) prepare(type);
+    return (codec ??= codecOf<unknown>(type));
+  };
+  return {
+    name: type.fullName.slice(1),
+    encode: (message) => adapted().encode(message),
+    encodeFrame: (message) => adapted().encodeFrame(message),
+    decode: (bytes) => adapted().decode(bytes),
+  };
 });
 
 function prepare(type: protobuf.Type): void {
