@@ -3,7 +3,7 @@ import { getCondition, lacksCniPlugin, type Lease, type Node } from '@kubelab/ap
 import { errorMessage } from '@kubelab/component-base';
 import type { DriverLab, OpenLab } from '@kubelab/lab';
 import { patchObject, readApiText } from '@kubelab/lab/api';
-import { recordMarks } from '@kubelab/lab/folder';
+import { gatewayAccess, recordMarks } from '@kubelab/lab/folder';
 import {
   describeLab,
   describeMember,
@@ -15,6 +15,7 @@ import {
   NODES_MAX,
   stoppingPatch,
 } from '@kubelab/lab/plan';
+import { StoreGateway } from '@kubelab/lab/saves';
 import { runsControllers } from '../core/enabled-controllers.ts';
 import { registersItself } from '../core/kubelet-args.ts';
 import { storeClient } from './clients.ts';
@@ -100,10 +101,19 @@ function connectionError(text: string): string {
 
 /** Waits until etcd has a leader. */
 export async function storeReady(waiter: Waiter): Promise<void> {
-  using client = await storeClient(waiter.lab);
-  waiter.failing.awaited = membersOf(waiter.lab.plan, 'etcd');
+  const { lab } = waiter;
+  // The gRPC client takes a quarter of a second to load, but a store that the user provides may serve nothing else.
+  using client = describeLab(lab.plan).hasExternalEtcd
+    ? await storeClient(lab)
+    : new StoreGateway(await gatewayAccess(lab));
+  const probe = (): Promise<unknown> =>
+    client instanceof StoreGateway
+      ? client.requireHealthy()
+      : client.range({ key: Buffer.from('/registry/health') });
+
+  waiter.failing.awaited = membersOf(lab.plan, 'etcd');
   await until('etcd to be ready', waiter, () =>
-    client.range({ key: Buffer.from('/registry/health') }).then(
+    probe().then(
       () => undefined,
       (error: unknown) => `etcd is not responding yet: ${connectionError(errorMessage(error))}`,
     ),

@@ -37,7 +37,8 @@ export class StoreCopy {
       else changed.push(key);
     }
     let bytes = 0;
-    for await (const [key, stored] of valuesOf(this.#store, changed, { ...at, revision: this.revision })) {
+    const read = changed.length === found.size ? valuesOfAdjacent : valuesOf;
+    for await (const [key, stored] of read(this.#store, changed, { ...at, revision: this.revision })) {
       this.objects.set(key, stored);
       bytes += stored.value.length;
       if (bytes > VALUES_BYTES_MAX) throw new Error('the objects exceed the 192 MiB limit of a save');
@@ -58,6 +59,21 @@ export async function* valuesOf(
       success: some.map((key) => ({ request_range: { key: keyBytes(key), ...at } })),
     });
     for (const { key, value = '', mod_revision } of responses.flatMap((one) => one.response_range.kvs ?? []))
+      yield [keyText(key), { value, revision: Number(mod_revision) }];
+  }
+}
+
+/** Like `valuesOf`, for sorted keys that have no other keys between them. Reading them as ranges is much cheaper. */
+async function* valuesOfAdjacent(
+  store: Pick<StoreGateway, 'ask'>,
+  keys: readonly string[],
+  at: object,
+): AsyncGenerator<[string, Stored]> {
+  for (let from = 0; from < keys.length; from += VALUES_AT_ONCE) {
+    const some = keys.slice(from, from + VALUES_AT_ONCE);
+    const range = { key: keyBytes(some[0] ?? ''), range_end: keyBytes(`${some.at(-1)}\0`) };
+    const { kvs = [] } = await store.ask<Ranged>('kv/range', { ...range, ...at });
+    for (const { key, value = '', mod_revision } of kvs)
       yield [keyText(key), { value, revision: Number(mod_revision) }];
   }
 }

@@ -72,6 +72,21 @@ export class StoreGateway implements Disposable {
     return this.askMember(url, 'kv/range', { key: keyBytes('/registry/health') });
   }
 
+  /** Throws unless a member reports that it has a quorum. A full member counts as healthy, because it still serves reads. */
+  async requireHealthy(): Promise<void> {
+    const check = async (url: string) => {
+      const response = await sendRequest(`${url}/health?exclude=NOSPACE`, {
+        agent: this.#agentFor(url),
+        timeout: ANSWER_MS,
+      });
+      const { reason } = (await json(response)) as { readonly reason?: string };
+      if (response.statusCode !== 200) throw new Error(reason ?? `status ${response.statusCode}`);
+    };
+    await Promise.any(this.urls.map(check)).catch((error: AggregateError) => {
+      throw error.errors[0];
+    });
+  }
+
   /** Sends a request, and retries until a member responds. This is safe, because all requests from saves and resets are idempotent. */
   async ask<T>(path: string, body: object): Promise<T> {
     for (const untilMs = performance.now() + REQUEST_MS; ; await delay(RETRY_MS)) {
@@ -124,8 +139,11 @@ export class StoreGateway implements Disposable {
   }
 
   #send(url: string, path: string, body: object, timeout: number): Promise<IncomingMessage> {
-    const agent = url.startsWith('http:') ? undefined : this.#agent;
-    return sendRequest(`${url}/v3/${path}`, { method: 'POST', agent, body, timeout });
+    return sendRequest(`${url}/v3/${path}`, { method: 'POST', agent: this.#agentFor(url), body, timeout });
+  }
+
+  #agentFor(url: string): Agent | undefined {
+    return url.startsWith('http:') ? undefined : this.#agent;
   }
 
   [Symbol.dispose](): void {
