@@ -3,7 +3,7 @@ import { suite, test } from 'node:test';
 import { SMALL_LAB, testAllocator, testPlan } from '../testing/plans.ts';
 import { memberCommand } from './member-command.ts';
 import { asRanges, listNames, namesOf } from './member-ranges.ts';
-import { membersOf } from './plan.ts';
+import { type LabPlan, membersOf } from './plan.ts';
 import { extendPlan, relocatePlan } from './planning.ts';
 import { clocksOf, clocksOfLab } from './timings.ts';
 
@@ -54,6 +54,24 @@ suite('many nodes', () => {
       [8, 16, 28],
     );
     assert.deepEqual(clocksOfLab({ ...hollow(1000), timings: 'kubernetes' }), clocksOf('kubernetes'));
+  });
+
+  test('API servers have more seats in labs of more than 100 nodes, unless the user sets the number', () => {
+    const seatFlags = (plan: LabPlan) =>
+      membersOf(plan, 'apiserver')
+        .slice(0, 1)
+        .flatMap((member) => memberCommand(plan, member, { config: '', data: '' }))
+        .filter((word) => word.includes('requests-inflight'));
+    assert.deepEqual(seatFlags(hollow(100)), []);
+    assert.deepEqual(seatFlags(hollow(101)), [
+      '--max-requests-inflight=400',
+      '--max-mutating-requests-inflight=200',
+    ]);
+    const extraArgs = { apiserver: { 'max-requests-inflight': '20' } };
+    assert.deepEqual(seatFlags({ ...hollow(101), extraArgs }), [
+      '--max-mutating-requests-inflight=200',
+      '--max-requests-inflight=20',
+    ]);
   });
 
   test('a range such as node-2..5 expands to both endpoints and every existing node between them', () => {

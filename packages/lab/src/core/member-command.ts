@@ -9,6 +9,7 @@ import {
   fromHost,
   hostAddress,
   inside,
+  isLargeLab,
   type LabPlan,
   type MemberPlan,
   membersOf,
@@ -134,6 +135,9 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
     'etcd-cafile': store.caFile,
     'etcd-certfile': store.certFile,
     'etcd-keyfile': store.keyFile,
+    // A large lab gets upstream's number of seats. With fewer, its writes wait in queues and reach etcd in
+    // smaller batches, which costs more CPU time for each write.
+    ...(isLargeLab(plan.members) && { 'max-requests-inflight': 400, 'max-mutating-requests-inflight': 200 }),
     ...passedTo('apiserver', plan),
     'client-ca-file': `${pki}/ca.crt`,
     'tls-cert-file': `${pki}/apiserver.crt`,
