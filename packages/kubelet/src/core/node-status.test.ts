@@ -58,6 +58,15 @@ test('the Ready condition reports why the node is not ready, and preserves lastT
   const advertised = nodeStatus({ ...base, previous: { ...second, capacity } });
   assert.equal(advertised.allocatable?.['example.com/dongle'], '4', 'what others advertise can be had');
   assert.equal(advertised.allocatable?.['old.kubernetes.io/x'], undefined);
+  const { images } = nodeStatus({
+    ...base,
+    images: [0, 5].map((sizeBytes) => ({ names: ['a'], sizeBytes })),
+  });
+  assert.deepEqual(
+    images,
+    [{ names: ['a'], sizeBytes: 5 }, { names: ['a'] }],
+    'as the API server stores them',
+  );
   const memory = { capacity: { memory: '4096Mi' }, allocatable: { memory: '4091904Ki' } };
   const { capacity: all, allocatable: left } = nodeStatus({ ...base, ...memory });
   assert.deepEqual([all, left], [{ memory: '4Gi' }, { memory: '3996Mi' }], 'as the API server stores them');

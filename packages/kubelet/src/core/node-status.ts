@@ -105,7 +105,9 @@ export function nodeStatus(input: NodeStatusInput): NodeStatus {
       }))
       .filter(({ names }) => names.length > 0)
       .toSorted((a, b) => b.sizeBytes - a.sizeBytes)
-      .slice(0, IMAGES_MAX),
+      .slice(0, IMAGES_MAX)
+      // The API server omits a size of 0, so reporting it would look like a change on every sync.
+      .map((image) => (image.sizeBytes === 0 ? { names: image.names } : image)),
     nodeInfo: {
       architecture: system.arch,
       bootID: system.bootId,
