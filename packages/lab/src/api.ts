@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
 import { harmless, oncePer } from '@kubelab/component-base';
@@ -49,10 +50,15 @@ export class ApiClient {
     return JSON.parse(await this.askText(method, url, body));
   }
 
-  /** Watches a collection without parsing the events, for callers that list it again after every change. */
-  watch(url: string, on: { readonly event: () => void; readonly close: () => void }): ClientRequest {
+  /** Watches a collection, for callers that list it again after a change. `event` gets each event as JSON text. */
+  watch(
+    url: string,
+    on: { readonly event: (json: string) => void; readonly close: () => void },
+  ): ClientRequest {
     const watch = request(url, { agent: this.#connect() }, (response) => {
-      response.on('data', on.event).on('error', () => watch.destroy());
+      createInterface({ input: response })
+        .on('line', on.event)
+        .on('error', () => watch.destroy());
     });
     watch.on('error', harmless('the caller watches again after the close event')).once('close', on.close);
     watch.end();

@@ -1,4 +1,4 @@
-import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import { attempt, type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
 import type { ApiClient } from '@kubelab/lab/api';
 import {
   JOIN_LINKS,
@@ -34,6 +34,8 @@ export function keepMarks(
     pauseMs: { min: 2000, max: 2000 },
     failure: 'could not apply node labels and taints; retrying',
     isPolling: () => stopping.isWaiting,
+    // Most events only change the status of a node that already has its marks.
+    isIrrelevant: (node) => marksPatch(node, {}) === undefined && !stopping.concerns(node),
     async apply(nodes: readonly WatchedNode[]) {
       for (const node of stopping.back(nodes, connection.clock.monotonic()))
         await connection.api.ask('PATCH', `${url}/${node.metadata.name}`, stoppingPatch(node, false));
@@ -70,11 +72,13 @@ interface FollowedList<T> {
   apply(items: readonly T[]): Promise<void>;
   /** Whether to list again after the pause, even if nothing changes. */
   isPolling?(): boolean;
+  /** Whether a change to this object needs no new list. */
+  isIrrelevant?(changed: T): boolean;
 }
 
 /**
- * Lists the objects and passes them to `list.apply`. It then watches them, and lists again after any event. Returns a function that stops
- * the loop.
+ * Lists the objects and passes them to `list.apply`. It then watches them, and lists again after a relevant
+ * event. Returns a function that stops the loop.
  */
 function followList<T>({ api, clock, log }: Connection, list: FollowedList<T>): () => void {
   const { url } = list;
@@ -83,6 +87,11 @@ function followList<T>({ api, clock, log }: Connection, list: FollowedList<T>): 
   let isStopped = false;
   const later = () => {
     if (!isStopped) timer = clock.setTimer(pauseMs, () => void read());
+  };
+  const isIrrelevant = (json: string) => {
+    // The last line is incomplete if the connection breaks.
+    const event = attempt(() => JSON.parse(json) as { type?: string; object: T });
+    return event?.type === 'MODIFIED' && list.isIrrelevant?.(event.object) === true;
   };
   const read = async () => {
     try {
@@ -94,7 +103,10 @@ function followList<T>({ api, clock, log }: Connection, list: FollowedList<T>): 
       pauseMs = list.pauseMs.min;
       if (isStopped || list.isPolling?.() === true) return later();
       const query = `${url.includes('?') ? '&' : '?'}watch=true&resourceVersion=${metadata.resourceVersion}`;
-      const watch = api.watch(url + query, { event: () => watch.destroy(), close: later });
+      const watch = api.watch(url + query, {
+        event: (json) => isIrrelevant(json) || watch.destroy(),
+        close: later,
+      });
     } catch (error) {
       log.debug(list.failure, { err: errorMessage(error) });
       pauseMs = Math.min(pauseMs * 2, list.pauseMs.max);

@@ -20,6 +20,11 @@ export class StoppingNodes {
   /** Whether a tainted node is Ready, so that the passing of time alone can change the result of `back`. */
   isWaiting = false;
 
+  /** Reports whether the node has the taint, or had it in the last list. */
+  concerns(node: WatchedNode): boolean {
+    return this.#seen.has(node.metadata.name) || stoppingPatch(node, false) !== undefined;
+  }
+
   /** Takes the current list of nodes, and returns those whose taint should be removed. */
   back(nodes: readonly WatchedNode[], nowMs: number): WatchedNode[] {
     const tainted = nodes
