@@ -11,7 +11,7 @@ import {
 } from '@kubelab/component-base';
 import type { Aggregator } from './aggregation/aggregator.ts';
 import type { Audit, AuditedResponse, AuditRecord } from './audit/audit.ts';
-import type { Impersonation } from './authn/impersonation.ts';
+import { hasImpersonationHeaders, type Impersonation } from './authn/impersonation.ts';
 import { NotFreshError } from './cache/freshness.ts';
 import type { Authenticator } from './contracts/authenticator.ts';
 import {
@@ -235,7 +235,9 @@ export class Pipeline {
     for (const [key, value] of annotations ?? []) trace.record?.annotations.set(key, value);
     trace.record?.stage('RequestReceived');
     const access = accessRequestOf(authenticated, info, request.query);
-    const impersonated = await limiter.runWithoutSeat(authenticated, () => impersonation.of(access, request));
+    const impersonated = hasImpersonationHeaders(request)
+      ? await limiter.runWithoutSeat(authenticated, () => impersonation.of(access, request))
+      : undefined;
     if (impersonated === undefined) return { user: authenticated, access };
     trace.record?.impersonate(impersonated);
     return { user: impersonated.user, access: { ...access, user: impersonated.user } };

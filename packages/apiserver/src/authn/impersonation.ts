@@ -70,6 +70,10 @@ export class Impersonation {
   }
 }
 
+export function hasImpersonationHeaders({ headers }: Headers): boolean {
+  return Object.keys(headers).some((header) => header.startsWith('impersonate-'));
+}
+
 function withImpliedGroup(name: string, groups: readonly string[]): readonly string[] {
   if (name !== ANONYMOUS && groups.includes(GROUP_UNAUTHENTICATED)) return groups;
   const implied = name === ANONYMOUS ? GROUP_UNAUTHENTICATED : GROUP_AUTHENTICATED;
