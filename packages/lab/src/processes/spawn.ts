@@ -31,6 +31,9 @@ export function spawnProcess(
   const { pid } = child;
   const target = pid === undefined || spec.sharesGroup === true ? pid : -pid;
   const send = (signal: NodeJS.Signals) => sendSignal(target, signal);
+  // Kill what is left of the group. A node's kubelet would otherwise outlive a node that was killed by its PID.
+  // This is best effort, because macOS returns EPERM for a group that has only zombies.
+  if (spec.sharesGroup !== true) child.once('exit', () => attempt(() => send('SIGKILL')));
   const { cgroup } = spec;
   const freeze = (signal: 'SIGSTOP' | 'SIGCONT') => {
     if (cgroup === undefined) send(signal);
