@@ -54,6 +54,8 @@ const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   // fewer of them. The initial size of the old generation postpones the first full collection until the server has started. During
   // startup, V8 would see a high allocation rate, and let 30 MB of garbage accumulate before the next collection.
   apiserver: ['--max-semi-space-size=4', '--initial-old-space-size=28'],
+  // A light lab's supervisor runs the API server. It does without the second flag, which delays the start.
+  'light-supervisor': ['--max-semi-space-size=4'],
   'etcd-lite': ETCD_OPTIONS,
   // Stored values count towards V8's memory limit. By default, V8 would run a full collection after every few megabytes of new values.
   'large-etcd': [...ETCD_OPTIONS, '--heap-growing-percent=100'],

@@ -216,8 +216,7 @@ async function ensureSupervisor({ folder, plan }: DriverLab): Promise<void> {
   if (await isReady()) return;
   // The user may have deleted the logs to free space.
   await mkdir(join(folder.path, 'logs'), { recursive: true, mode: 0o700 });
-  // In a light lab, the API server runs in the supervisor's process, so that process is sized like an API server.
-  const sizedAs = plan.light === true ? 'apiserver' : 'supervisor';
+  const sizedAs = plan.light === true ? 'light-supervisor' : 'supervisor';
   const child = spawnDetached(
     kubelabCommand(['supervisor', `--name=${plan.name}`], sizedAs),
     folder.log('supervisor'),
