@@ -55,5 +55,6 @@ COPY --from=compiled /kubelab/.cache/members/image ./.cache/members/current
 ENV NODE_COMPILE_CACHE=/kubelab/.cache
 # One malloc arena for all threads saves memory, because glibc holds on to freed memory in each arena.
 ENV MALLOC_ARENA_MAX=1
-RUN node images/warm.ts
+# The API server needs its own cache, because one of its V8 flags makes Node.js ignore the common one.
+RUN node images/warm.ts && sh /kubelab/images/member.sh apiserver --help >/dev/null
 ENTRYPOINT ["sh", "/kubelab/images/member.sh"]
