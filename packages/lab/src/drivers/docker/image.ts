@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
@@ -101,8 +101,9 @@ async function listImages(repository: string, format = NAME_FORMAT): Promise<str
 async function sourceHash(): Promise<string> {
   const hash = createHash('sha256');
   for (const source of SOURCES) {
+    // Read synchronously, which is several times faster for thousands of small files.
     for (const path of await filesOf(join(ROOT, source)))
-      hash.update(path.slice(ROOT.length)).update(await readFile(path));
+      hash.update(path.slice(ROOT.length)).update(readFileSync(path));
   }
   return hash.digest('hex').slice(0, 12);
 }
