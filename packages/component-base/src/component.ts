@@ -1,4 +1,5 @@
 import { flushCompileCache } from 'node:module';
+import { setImmediate } from 'node:timers/promises';
 import { followCutFile } from './cut-off.ts';
 import { errorMessage } from './errors.ts';
 import { type FlagSpecs, UsageError } from './flags.ts';
@@ -39,6 +40,8 @@ export async function runComponent<const S extends FlagSpecs>(
   followCutFile(env['KUBELAB_CUT_FILE'], log);
   try {
     await member.start({ ...prepared.context, stop, hasOwnProcess: true });
+    // Let the imports that `start` has begun finish first, such as that of a client's transport.
+    await setImmediate();
     // Write the compile cache to disk now, so that other instances of this component can use it. Otherwise Node would write it only on a
     // clean exit.
     flushCompileCache();
