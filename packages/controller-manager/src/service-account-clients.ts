@@ -29,6 +29,8 @@ export class ServiceAccountClients {
   readonly #group: ClientGroup;
   readonly #clock: Clock;
   readonly #clients = new Map<string, KubeClient>();
+  /** The creations that `createFor` has begun, by account. They never reject. */
+  readonly #creations = new Map<string, Promise<unknown>>();
 
   /** The group's own client creates the service accounts and requests their tokens. */
   constructor(group: ClientGroup, clock: Clock) {
@@ -52,12 +54,13 @@ export class ServiceAccountClients {
   createFor(controllers: readonly string[], informers: InformerFactory, signal: AbortSignal): void {
     const existing = informers.of(ServiceAccount);
     const accounts = new Set(controllers.flatMap((controller) => accountOf(controller) ?? []));
-    const create = (account: string) =>
-      existing.get(`${NAMESPACE}/${account}`) === undefined ? this.#create(account) : Promise.resolve();
-    informers
-      .waitForSync(signal)
-      .then(() => Promise.all(accounts.values().map(create)))
-      .catch(harmless('the first token request creates a missing account, and reports any error'));
+    const later = harmless('the first token request creates a missing account, and reports any error');
+    const createMissing = () => {
+      for (const account of accounts)
+        if (existing.get(`${NAMESPACE}/${account}`) === undefined)
+          this.#creations.set(account, this.#create(account).catch(later));
+    };
+    informers.waitForSync(signal).then(createMissing).catch(later);
   }
 
   close(): void {
@@ -87,6 +90,9 @@ export class ServiceAccountClients {
   }
 
   async #token(account: string): Promise<string> {
+    // A request that overtook the account's creation would fail, and then create the account a second time.
+    await this.#creations.get(account);
+
     try {
       const token = await this.#request(account).catch(ignoring('NotFound'));
       if (token !== undefined) return token;
