@@ -86,7 +86,7 @@ function unpack(commit: string): string {
   return folder;
 }
 
-/** Starts a lab once, so that no round pays for installing the dependencies or bundling the sources. */
+/** Starts a lab once, so that no round pays for installing the dependencies, or for building the bundles and the dashboard. */
 function warmUp(root: string): void {
   tell(`preparing ${root}`);
   using home = mkdtempDisposableSync(join(tmpdir(), 'kubelab-test-'));
@@ -100,6 +100,9 @@ function warmUp(root: string): void {
   } finally {
     kubelab('down');
   }
+
+  // A lab builds the dashboard in the background, but the benchmarks' labs are removed before that has finished.
+  execFileSync(process.execPath, [join(root, 'packages/dashboard/page/build.ts')], { stdio: 'pipe' });
 }
 
 /** Runs one benchmark of the checkout at `root`, with the Node.js that the checkout has installed. */
