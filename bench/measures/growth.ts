@@ -1,11 +1,11 @@
-import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Deployment, Event, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { eventually } from '@kubelab/component-base/testing';
+import { liveMemoryOf, probeEnvironment } from '../../tests/support/live-memory.ts';
 import type { Measure, Row } from '../core/measure.ts';
 import { type BenchLab, createDeployment, loadImage, SELECTOR, startLab } from '../support/bench-lab.ts';
 import { labProcesses } from '../support/lab-processes.ts';
@@ -41,13 +41,11 @@ export const growth: Measure = {
   async run(context) {
     const folder = await mkdtemp(join(tmpdir(), 'kubelab-heaps-'));
     context.defer(() => rm(folder, { recursive: true }));
-    const probe = new URL('../support/heap-probe.ts', import.meta.url).href;
-    const env = { NODE_OPTIONS: `--expose-gc --import=${probe}`, KUBELAB_BENCH_HEAPS: folder };
     const kept = ['event-ttl', 'etcd-compaction-interval'].map(
       (flag) => `--apiserver-arg=${flag}=${KEPT_S}s`,
     );
     const flags = [...kept, `--etcd-arg=snapshot-count=${KEPT_ENTRIES}`];
-    const bench = await startLab(context, 'hollow', flags, env);
+    const bench = await startLab(context, 'hollow', flags, probeEnvironment(folder));
     const churn = async (pods: number): Promise<Heaps> => {
       context.tell(`creating and deleting ${pods} pods`);
       for (let made = 0; made < pods; made += PODS_AT_ONCE) await makeAndDelete(bench);
@@ -88,14 +86,8 @@ async function forgotten(client: KubeClient): Promise<void> {
 /** Returns the memory usage of each kubelab process in MB, keyed by process name and pid. */
 async function heapsOf({ lab }: BenchLab, folder: string): Promise<Heaps> {
   const heaps = new Map<string, number>();
-  for (const { pid, component, isOurs } of await labProcesses(lab)) {
-    if (!isOurs) continue;
-    const path = join(folder, String(pid));
-    process.kill(pid, 'SIGWINCH');
-    await eventually(`${component} has reported its memory usage`, () => existsSync(path), WAIT_MS);
-    heaps.set(`${component} ${pid}`, Number(await readFile(path, 'utf8')) / 2 ** 20);
-    await rm(path);
-  }
+  for (const { pid, component, isOurs } of await labProcesses(lab))
+    if (isOurs) heaps.set(`${component} ${pid}`, (await liveMemoryOf(pid, folder)).totalMb);
   return heaps;
 }
 

@@ -1,0 +1,32 @@
+/**
+ * Measures the memory that a lab's processes still use after a garbage collection. The resident set size cannot
+ * show a small leak, because it also counts garbage and free heap space.
+ */
+import { existsSync } from 'node:fs';
+import { readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { eventually } from '@kubelab/component-base/testing';
+
+export interface LiveMemory {
+  readonly totalMb: number;
+  /** The part that holds compiled code. It grows until V8 has optimized every function that runs often. */
+  readonly codeMb: number;
+}
+
+/** Returns the environment for `kubelab up` with which the lab's processes can report to this folder. */
+export function probeEnvironment(folder: string): Record<string, string> {
+  const probe = new URL('./heap-probe.ts', import.meta.url).href;
+  return { NODE_OPTIONS: `--expose-gc --import=${probe}`, KUBELAB_TEST_HEAPS: folder };
+}
+
+export async function liveMemoryOf(pid: number, folder: string): Promise<LiveMemory> {
+  // A process on a node has its own view of the file system, and another ID in the node's PID namespace.
+  const ownPid = /^NSpid:.*\s(\d+)$/m.exec(await readFile(`/proc/${pid}/status`, 'utf8'))?.[1] ?? pid;
+  const path = join(`/proc/${pid}/root`, folder, `heap-${ownPid}`);
+
+  process.kill(pid, 'SIGWINCH');
+  await eventually(`process ${pid} has reported its memory usage`, () => existsSync(path), 120_000);
+  const memory = JSON.parse(await readFile(path, 'utf8')) as LiveMemory;
+  await rm(path);
+  return memory;
+}
