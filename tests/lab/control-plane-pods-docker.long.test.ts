@@ -11,7 +11,7 @@ import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import type { Pod } from '../support/objects.ts';
 
 // The tests stop the control plane by editing its manifests, which the fault log does not record.
-expectWarnings(FAILING_PODS, /connection refused|no backend is reachable/);
+expectWarnings(FAILING_PODS, /connection refused/);
 
 /** Tests container labs whose control plane runs as pods, including their backups. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);

@@ -8,7 +8,7 @@ import { execute, TestLab } from '../support/lab.ts';
 import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 
 // The tests break kubelets and the control plane from inside the nodes, which the fault log does not record.
-expectWarnings(FAILING_PODS, /connection refused|no backend is reachable/, /"component":"kubelet"/);
+expectWarnings(FAILING_PODS, /connection refused/, /"component":"kubelet"/);
 
 /** The flags for a lab whose nodes run systemd. All tests share this lab, in which `node-1` runs the control plane. */
 const SIZE = ['--control-plane', 'pods', '--etcd', '1', '--apiservers', '1', '--nodes', '1'];

@@ -11,12 +11,7 @@ import { lessonsUnavailable, writeScenario } from '../support/lessons.ts';
 import { BROKEN_OBJECTS, expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 
 // Lessons break applications and the control plane on purpose.
-expectWarnings(
-  FAILING_PODS,
-  BROKEN_OBJECTS,
-  /"msg":"plugin\/errors: /,
-  /connection refused|no backend is reachable/,
-);
+expectWarnings(FAILING_PODS, BROKEN_OBJECTS, /"msg":"plugin\/errors: /, /connection refused/);
 
 suite('the course', { skip: await lessonsUnavailable() }, () => {
   const lab = new TestLab('course');

@@ -18,10 +18,10 @@ suite('balancer', () => {
     closers.push(() => server.close());
     return { server, port: (server.address() as AddressInfo).port };
   }
-  async function balance(ports: readonly number[]): Promise<number> {
+  async function balance(ports: readonly number[], log = silentLogger): Promise<number> {
     const backends = ports.map((port) => ({ host: '127.0.0.1', port }));
     const listen = [{ host: '127.0.0.1', port: 0 }];
-    const balancer = new Balancer({ listen, backends, connectTimeoutMs: 500, log: silentLogger });
+    const balancer = new Balancer({ listen, backends, connectTimeoutMs: 500, log });
     await balancer.start();
     closers.push(() => balancer.stop());
     return balancer.ports[0] ?? 0;
@@ -48,6 +48,23 @@ suite('balancer', () => {
     for (let i = 0; i < 4; i++) assert.equal(await talk(port, 'z'), 'b;z');
     b.server.close();
     assert.equal(await talk(port, 'z'), '');
+  });
+
+  test('each outage of all backends is logged once, and so is its end', async () => {
+    const lines: string[] = [];
+    const keep = (message: string) => void lines.push(message);
+    const only = await backend('a');
+    const port = await balance([only.port], { ...silentLogger, info: keep, warn: keep });
+
+    for (let outage = 0; outage < 2; outage++) {
+      only.server.close();
+      for (let i = 0; i < 3; i++) assert.equal(await talk(port, 'z'), '');
+      await new Promise<void>((resolve) => only.server.listen(only.port, '127.0.0.1', resolve));
+      for (let i = 0; i < 3; i++) assert.equal(await talk(port, 'z'), 'a;z');
+    }
+
+    const outage = ['no backend is reachable', 'a backend is reachable again'];
+    assert.deepEqual(lines, [...outage, ...outage]);
   });
 
   test('addresses are host:port, with IPv6 hosts in brackets', () => {

@@ -26,6 +26,7 @@ export class Balancer {
   readonly #sockets = new Set<Socket>();
   readonly #failing = new Set<Address>();
   #turn = 0;
+  #hasNoBackend = false;
 
   constructor(options: BalancerOptions) {
     this.#options = options;
@@ -59,12 +60,17 @@ export class Balancer {
         this.#failing.add(backend);
         continue;
       }
+      if (this.#hasNoBackend) this.#options.log.info('a backend is reachable again');
+      this.#hasNoBackend = false;
       this.#failing.delete(backend);
       this.#track(upstream);
       pipeBothWays(client, upstream);
       return;
     }
-    this.#options.log.warn('no backend is reachable');
+
+    // Warn once for each outage, because every client keeps retrying.
+    if (!this.#hasNoBackend) this.#options.log.warn('no backend is reachable');
+    this.#hasNoBackend = true;
     client.destroy();
   }
 
