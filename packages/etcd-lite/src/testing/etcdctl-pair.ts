@@ -17,6 +17,10 @@ export interface Said {
 
 /** Parts of the output that may differ between two stores or runs, with their replacements. */
 const NORMALISATIONS: readonly (readonly [RegExp, string, because: string])[] = [
+  // The output is read as Latin-1, so each of these characters is three bytes.
+  [/\xe2\x94\x80/g, '-', 'later builds of etcdctl draw tables with box-drawing characters'],
+  [/\xe2\x94\x82/g, '|', 'the same for vertical lines'],
+  [/\xe2\x94[\x8c-\xbc]/g, '+', 'the same for corners'],
   [/^\{"level":"info".*\n/gm, '', "the client's progress log has timestamps, and its number of lines varies"],
   [
     /^\{"level":"warn".*retrying of unary invoker failed.*context canceled.*\n/gm,
