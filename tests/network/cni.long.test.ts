@@ -16,7 +16,10 @@ const busybox = findBusybox();
 const PLUGIN_IMAGE = 'kubelab-test/cni:1';
 const WAIT_MS = 90_000;
 
-/** Works like kindnet. `NETWORKS` has one `name,podCIDR,address` entry for each node. */
+/**
+ * Works like kindnet. `NETWORKS` has one `name,podCIDR,address` entry for each node. Without the masquerading, the
+ * API server would answer pods through the host's route to the pod network, which may lead to another lab.
+ */
 const INSTALL = `#!/bin/busybox sh
 set -e
 for plugin in ptp host-local portmap; do
@@ -26,6 +29,9 @@ for node in $NETWORKS; do
   set -- $(echo $node | busybox tr , ' ')
   if [ $1 = $NODE ]; then own=$2; else busybox ip route replace $2 via $3; fi
 done
+nft add table ip test-cni
+nft 'add chain ip test-cni out { type nat hook postrouting priority 100; }'
+nft add rule ip test-cni out ip saddr 10.244.0.0/16 ip daddr != 10.244.0.0/16 masquerade
 busybox cat > /etc/cni/net.d/new <<END
 {"cniVersion": "0.4.0", "name": "test", "plugins": [
   {"type": "ptp", "ipam": {"type": "host-local", "subnet": "$own", "routes": [{"dst": "0.0.0.0/0"}]}},
@@ -178,7 +184,7 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
     await writeTestImage(web, busybox ?? '');
     await writeDebianImage(plugin, {
       name: PLUGIN_IMAGE,
-      packages: ['containernetworking-plugins', 'busybox-static'],
+      packages: ['containernetworking-plugins', 'busybox-static', 'nftables'],
       files: { 'install.sh': INSTALL },
       command: ['/install.sh'],
     });
