@@ -64,6 +64,8 @@ if [ "$lane" = e2e ] || [ "$lane" = long ]; then
 fi
 if [ "$lane" = long ]; then
   ./scripts/install-helm.sh || echo "Could not install Helm: the tests of charts are skipped"
+  [ -n "${KUBELAB_TEST_HELM:-}" ] || KUBELAB_TEST_HELM=$(PATH="$PWD/.cache/helm/bin:$PATH" command -v helm) || true
+  export KUBELAB_TEST_HELM
   ./scripts/install-containerd.sh || echo "Could not install containerd 2: the tests that need it are skipped"
   ./scripts/install-coredns.sh || echo "Could not install CoreDNS: the comparison with it is skipped"
   [ -x .cache/newer-docker/usr/sbin/dockerd ] ||
