@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { suite, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { eventually } from '@kubelab/component-base/testing';
 import { LabFolder, openFolder, requireMember } from '@kubelab/lab';
@@ -103,70 +103,73 @@ async function measure(lab: AgingLab, processes: Map<number, string>) {
   };
 }
 
-// Steps can break connections, and a new connection has new credentials. At a steady speed, connections get old.
-test(
-  'a lab that runs 20 times as fast collects garbage after two hours, keeps its size, and has no rejected watch',
-  options,
-  async (t) => {
-    const lab = new AgingLab('fast', { advancesTimers: true });
+// Both labs spend most of their time waiting.
+suite('aging labs', { concurrency: 2 }, () => {
+  // Steps can break connections, and a new connection has new credentials. At a steady speed, connections get old.
+  test(
+    'a lab that runs 20 times as fast collects garbage after two hours, keeps its size, and has no rejected watch',
+    options,
+    async (t) => {
+      const lab = new AgingLab('fast', { advancesTimers: true });
+      t.after(() => lab.remove());
+      await lab.ok(['up', '--light', '--driver=hollow', '--timings=kubernetes'], {
+        env: probeEnvironment(lab.home),
+      });
+      const processes = await processesOf(lab);
+
+      lab.setSpeed(20);
+      await delay(3.5 * 60_000);
+      const afterFirstHour = await dataOf(lab, processes);
+      await delay(3 * 60_000);
+      const afterSecondHour = await dataOf(lab, processes);
+      lab.setSpeed(1);
+
+      t.diagnostic(JSON.stringify({ afterFirstHour, afterSecondHour }));
+      // A light lab writes so little that its trace buffer is still filling.
+      assertLevel(afterFirstHour, afterSecondHour, 1);
+
+      await checkGarbageCollection(lab, 'default');
+      const created = ['get', 'events', '-A', '-o', 'jsonpath={.items[*].reason}'];
+      assert.doesNotMatch(await lab.kubectlOk(created), /RegisteredNode/, 'the first events have expired');
+      assert.deepEqual(await repeatedWarnings(lab.folder), []);
+    },
+  );
+
+  test('a lab works throughout a day, and its memory and disk use level off', options, async (t) => {
+    const lab = new AgingLab('day', { advancesTimers: true });
     t.after(() => lab.remove());
-    await lab.ok(['up', '--light', '--driver=hollow', '--timings=kubernetes'], {
+    await lab.ok(['up', '--light', '--driver=netns', '--yes', '--nodes=2'], {
+      timeoutMs: 2 * WAIT_MS,
       env: probeEnvironment(lab.home),
     });
+    await moveIn(lab, '*/15 * * * *');
     const processes = await processesOf(lab);
+    const pids = [...processes.keys()];
 
-    lab.setSpeed(20);
-    await delay(3.5 * 60_000);
-    const afterFirstHour = await dataOf(lab, processes);
-    await delay(3 * 60_000);
-    const afterSecondHour = await dataOf(lab, processes);
-    lab.setSpeed(1);
+    let age = 0;
+    const uses = [];
+    for (const [index, hour] of WORK_HOURS.entries()) {
+      const before = await workCounts(lab);
+      for (; age < hour * HOUR; age += STEP) {
+        await lab.advance(STEP);
+        await settle(pids);
+      }
 
-    t.diagnostic(JSON.stringify({ afterFirstHour, afterSecondHour }));
-    // A light lab writes so little that its trace buffer is still filling.
-    assertLevel(afterFirstHour, afterSecondHour, 1);
+      await doEverydayWork(lab, `round-${index}`);
+      const idle = [...(await workCounts(lab))].filter(([name, count]) => count === before.get(name));
+      assert.ok(before.size > 40, 'the controllers report their work');
+      assert.deepEqual(
+        idle.filter(([name]) => !INSTALLERS.includes(name)),
+        [],
+      );
 
-    await checkGarbageCollection(lab, 'default');
-    const created = ['get', 'events', '-A', '-o', 'jsonpath={.items[*].reason}'];
-    assert.doesNotMatch(await lab.kubectlOk(created), /RegisteredNode/, 'the first events have expired');
-    assert.deepEqual(await repeatedWarnings(lab.folder), []);
-  },
-);
-
-test('a lab works throughout a day, and its memory and disk use level off', options, async (t) => {
-  const lab = new AgingLab('day', { advancesTimers: true });
-  t.after(() => lab.remove());
-  await lab.ok(['up', '--light', '--driver=netns', '--yes', '--nodes=2'], {
-    timeoutMs: 2 * WAIT_MS,
-    env: probeEnvironment(lab.home),
-  });
-  await moveIn(lab, '*/15 * * * *');
-  const processes = await processesOf(lab);
-  const pids = [...processes.keys()];
-
-  let age = 0;
-  const uses = [];
-  for (const [index, hour] of WORK_HOURS.entries()) {
-    const before = await workCounts(lab);
-    for (; age < hour * HOUR; age += STEP) {
-      await lab.advance(STEP);
-      await settle(pids);
+      uses.push(await measure(lab, processes));
+      t.diagnostic(`hour ${hour}: ${JSON.stringify(uses.at(-1))}`);
     }
 
-    await doEverydayWork(lab, `round-${index}`);
-    const idle = [...(await workCounts(lab))].filter(([name, count]) => count === before.get(name));
-    assert.ok(before.size > 40, 'the controllers report their work');
-    assert.deepEqual(
-      idle.filter(([name]) => !INSTALLERS.includes(name)),
-      [],
-    );
-
-    uses.push(await measure(lab, processes));
-    t.diagnostic(`hour ${hour}: ${JSON.stringify(uses.at(-1))}`);
-  }
-
-  const [first, last] = [uses[0], uses.at(-1)];
-  assert.ok(first && last && last.memoryMb <= MEMORY_GROWTH_MAX * first.memoryMb, JSON.stringify(uses));
-  assert.ok(last.diskMb <= first.diskMb + DISK_GROWTH_MB_MAX, JSON.stringify(uses));
-  assertLevel(first.dataMb, last.dataMb, BUFFERS_MB);
+    const [first, last] = [uses[0], uses.at(-1)];
+    assert.ok(first && last && last.memoryMb <= MEMORY_GROWTH_MAX * first.memoryMb, JSON.stringify(uses));
+    assert.ok(last.diskMb <= first.diskMb + DISK_GROWTH_MB_MAX, JSON.stringify(uses));
+    assertLevel(first.dataMb, last.dataMb, BUFFERS_MB);
+  });
 });
