@@ -26,8 +26,8 @@ const WORK_HOURS = [1.5, 3, 6, 12, 18, 25];
 const INSTALLERS = ['storage-class-installer', 'gateway-api-installer'];
 /** Resident memory includes compiled code and free heap space, which V8 adds slowly. */
 const MEMORY_GROWTH_MAX = 1.25;
-/** How much more data a process may keep than after the first hour. */
-const DATA_GROWTH_MB_MAX = 1;
+/** How much more data a process may keep than after the first hour. Two samples can differ by 0.5 MB. */
+const DATA_GROWTH_MB_MAX = 1.5;
 /**
  * A step skips the periodic writes of its five minutes, so the control plane's buffers are still filling after the
  * first hour. The largest are the trace buffer (4 MiB) and the watch history.
