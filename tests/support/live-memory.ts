@@ -20,13 +20,18 @@ export function probeEnvironment(folder: string): Record<string, string> {
 }
 
 export async function liveMemoryOf(pid: number, folder: string): Promise<LiveMemory> {
-  // A process on a node has its own view of the file system, and another ID in the node's PID namespace.
-  const ownPid = /^NSpid:.*\s(\d+)$/m.exec(await readFile(`/proc/${pid}/status`, 'utf8'))?.[1] ?? pid;
-  const path = join(`/proc/${pid}/root`, folder, `heap-${ownPid}`);
-
+  const path = await reportPathOf(pid, folder);
   process.kill(pid, 'SIGWINCH');
   await eventually(`process ${pid} has reported its memory usage`, () => existsSync(path), 120_000);
   const memory = JSON.parse(await readFile(path, 'utf8')) as LiveMemory;
   await rm(path);
   return memory;
+}
+
+/** On Linux, a process on a node has its own view of the file system, and another ID in the node's PID namespace. */
+async function reportPathOf(pid: number, folder: string): Promise<string> {
+  if (process.platform !== 'linux') return join(folder, `heap-${pid}`);
+
+  const ownPid = /^NSpid:.*\s(\d+)$/m.exec(await readFile(`/proc/${pid}/status`, 'utf8'))?.[1] ?? pid;
+  return join(`/proc/${pid}/root`, folder, `heap-${ownPid}`);
 }
