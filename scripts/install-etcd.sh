@@ -11,5 +11,6 @@ command -v apt-get >/dev/null 2>&1 || {
 }
 echo "Installing etcd 3.5 into $folder"
 DEBIAN_SUITE=forky scripts/unpack-debian-13.sh "$folder" etcd-server etcd-client &&
-  "$folder/usr/bin/etcd" --version | grep -q '^etcd Version: 3\.5\.' ||
-  scripts/unpack-debian-13.sh "$folder" etcd-server etcd-client
+  "$folder/usr/bin/etcd" --version | grep -q '^etcd Version: 3\.5\.' && exit 0
+rm -rf "$folder"
+scripts/unpack-debian-13.sh "$folder" etcd-server etcd-client
