@@ -84,6 +84,7 @@ export async function readCluster(read: Read) {
   const running = pods.filter((pod) => !isPodTerminal(pod) && !isMemberPod(pod));
   return {
     read,
+    list,
     pods,
     running,
     nodes,

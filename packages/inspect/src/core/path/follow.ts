@@ -1,5 +1,6 @@
 /** Predicts the path of a request, for `kubelab why --to` and the dashboard. It only reads, and sends nothing to an application. */
-import type { Pod } from '@kubelab/api';
+import type { IngressClass, Pod } from '@kubelab/api';
+import { webPortsOf } from '@kubelab/api/addons';
 import { isNodeReady } from '@kubelab/api/conditions';
 import { isMemberPod, isPodTerminal } from '@kubelab/api/pods';
 import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
@@ -11,7 +12,8 @@ import type { Change } from '../why/changes.ts';
 import { sanitizedSteps, stepLines } from '../why/explain.ts';
 import { nameOf } from '../why/facts.ts';
 import { remembering } from '../why/gather.ts';
-import { PODS, pathOf, type Read } from '../why/kinds.ts';
+import { isOwnClass } from '../why/ingress.ts';
+import { INGRESS_CLASSES, PODS, pathOf, type Read } from '../why/kinds.ts';
 import { ipsOf, keyOf, type PathOptions, readCluster, type Trip, urlWith } from './cluster.ts';
 import { connect } from './connect.ts';
 import { withDiagnosis } from './listeners.ts';
@@ -152,10 +154,18 @@ async function toAddresses(
   return [failed('Service', 'headless-port', text, `Use ${urlWith(trip, { port: String(target) })}.`)];
 }
 
+/** Returns the nodes of the pods to which the built-in ingress controller has released the port, if any. */
+async function nodesWithReleasedPort(trip: Trip, port: number): Promise<string[] | undefined> {
+  const users = trip.running.filter((pod) => webPortsOf(pod).includes(port));
+  if (users.length === 0 || (await trip.list<IngressClass>(INGRESS_CLASSES)).every(isOwnClass))
+    return undefined;
+  return users.flatMap(({ spec }) => spec.nodeName ?? []);
+}
+
 async function fromOutside(trip: Trip, host: string, port: number): Promise<Step[]> {
-  const toNodes = async (text: string, nodePort: number, name?: string) => {
+  const toNodes = async (text: string, nodePort: number, names?: readonly string[]) => {
     const nodes = trip.nodes.filter((node) =>
-      name === undefined ? isNodeReady(node) : nameOf(node) === name,
+      names === undefined ? isNodeReady(node) : names.includes(nameOf(node)),
     );
     const addresses = nodes
       .flatMap((node) => ipsOf(node).slice(0, 1))
@@ -174,7 +184,7 @@ async function fromOutside(trip: Trip, host: string, port: number): Promise<Step
       return toNodes(
         `The lab forwards port ${port} to port ${found.port} of ${found.node ?? 'a node'}.`,
         found.port,
-        found.node,
+        found.node === undefined ? await nodesWithReleasedPort(trip, found.port) : [found.node],
       );
     return [
       unsure(
@@ -185,7 +195,7 @@ async function fromOutside(trip: Trip, host: string, port: number): Promise<Step
     ];
   }
   if (isIp) return connect(trip, { address: host, port });
-  if (trip.nodeNamed(host) !== undefined) return toNodes(`${host} is a node.`, port, host);
+  if (trip.nodeNamed(host) !== undefined) return toNodes(`${host} is a node.`, port, [host]);
   const [name, namespace] = host.split('.');
   if (
     trip.services.some(

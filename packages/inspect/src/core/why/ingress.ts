@@ -25,13 +25,15 @@ import type { Known, Lookup, Rules } from './rules.ts';
 import { type Backends, gatherBackends } from './service.ts';
 import { checkTlsSecrets } from './tls-secret.ts';
 
-const OWN_CONTROLLER = 'kubelab.io/ingress';
+export const isOwnClass = ({ spec }: IngressClass) => spec?.controller === 'kubelab.io/ingress';
 
 interface Related extends Backends {
   classes: readonly IngressClass[] | undefined;
   badSecret: Explanation | undefined;
   policy: Finding | undefined;
   conflict: Event | undefined;
+  /** Whether the Ingress is for the built-in controller. */
+  isOwn: boolean;
   /** A pod to which the built-in controller has released port 80 or 443. */
   portUser: Pod | undefined;
 }
@@ -42,6 +44,8 @@ function backendsOf({ spec }: Ingress) {
     (spec.rules ?? []).flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend),
   ].flat();
 }
+
+const hasAddress = ({ status }: Ingress) => (status?.loadBalancer?.ingress ?? []).length > 0;
 
 function isClassOf({ metadata, spec }: Ingress, one: IngressClass): boolean {
   const name = spec.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'];
@@ -82,24 +86,25 @@ export const ingressRules: Rules<Ingress, Related> = {
       .flatMap(({ service }) => service ?? [])
       .map(({ name, port }) => ({ namespace, name, port: port?.name || port?.number }));
     const classes = await look.optional(look.cluster.list<IngressClass>(INGRESS_CLASSES));
-    const isOwn = classes?.some((one) => isClassOf(ingress, one) && one.spec?.controller === OWN_CONTROLLER);
-    const hasRival = isOwn === true && classes?.some(({ spec }) => spec?.controller !== OWN_CONTROLLER);
-    const pods = hasRival ? await look.optional(look.cluster.list<Pod>(PODS)) : [];
+    const isOwn = classes?.some((one) => isClassOf(ingress, one) && isOwnClass(one)) === true;
+    const hasRival = classes?.some((one) => !isOwnClass(one)) === true;
+    const needsPods = hasRival && (isOwn || !hasAddress(ingress));
+    const pods = needsPods ? await look.optional(look.cluster.list<Pod>(PODS)) : [];
     return {
+      isOwn,
       portUser: pods?.find((pod) => webPortsOf(pod).length > 0),
       badSecret: await look.optional(checkSecrets(ingress, look)),
       classes,
       conflict: await look.optional(findConflict(ingress, look)),
-      policy: await look.optional(checkBackendPolicies(services, isOwn === true, look)),
+      policy: await look.optional(checkBackendPolicies(services, isOwn, look)),
       ...(await gatherBackends(services, look)),
     };
   },
   explain(facts, service) {
-    const { object: ingress, brokenBackend = service, badSecret, policy, portUser } = facts;
+    const { object: ingress, brokenBackend = service, badSecret, policy, isOwn, portUser } = facts;
     if (brokenBackend !== undefined) return through(`${title(facts)} cannot reach a backend.`, brokenBackend);
     if (badSecret !== undefined) return badSecret;
-    const hasAddress = (ingress.status?.loadBalancer?.ingress ?? []).length > 0;
-    const noClass = whyNoClass(facts, hasAddress);
+    const noClass = whyNoClass(facts);
     if (noClass !== undefined) return noClass;
     // The lab's ingress controller reports each unsupported annotation only once. The event's message begins with the annotation's name.
     const warning =
@@ -120,7 +125,8 @@ export const ingressRules: Rules<Ingress, Related> = {
         [eventText(warning)],
         'Change or remove the setting that the event names.',
       );
-    if (!hasAddress)
+    const isAtHostPort = !isOwn && portUser !== undefined;
+    if (!hasAddress(ingress) && !isAtHostPort)
       return because(
         'controller',
         `No ingress controller has given ${title(facts)} an address.`,
@@ -128,7 +134,7 @@ export const ingressRules: Rules<Ingress, Related> = {
         waitThen('check that the controller of its class is running.'),
       );
     if (isProblem(policy)) return through(`${title(facts)} cannot reach a backend.`, policy);
-    if (portUser !== undefined)
+    if (isOwn && portUser !== undefined)
       return because(
         'class',
         `${title(facts)} responds only at its own address, because another controller gets the requests to the nodes and to localhost.`,
@@ -139,6 +145,11 @@ export const ingressRules: Rules<Ingress, Related> = {
       );
     const examined =
       'its class, address, events, backend Services and their NetworkPolicies, and its certificates; no request was sent';
+    if (isAtHostPort)
+      return unknown(
+        `${title(facts)} has no address, which is usual for a controller that uses host ports.`,
+        examined,
+      );
     if (hasEnforcerNote(policy)) return unknown(policy.summary, examined);
     if (policy !== undefined)
       return unknown(
@@ -153,7 +164,7 @@ export const ingressRules: Rules<Ingress, Related> = {
   },
 };
 
-function whyNoClass(facts: Known<Ingress, Related>, hasAddress: boolean): Explanation | undefined {
+function whyNoClass(facts: Known<Ingress, Related>): Explanation | undefined {
   const {
     object: { metadata, spec },
     classes,
@@ -163,7 +174,7 @@ function whyNoClass(facts: Known<Ingress, Related>, hasAddress: boolean): Explan
   if (
     classes === undefined ||
     classes.some((one) => isClassOf(facts.object, one)) ||
-    (hasAddress && spec.ingressClassName === undefined)
+    (hasAddress(facts.object) && spec.ingressClassName === undefined)
   )
     return undefined;
   const answer =
