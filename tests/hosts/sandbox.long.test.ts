@@ -85,7 +85,7 @@ const REAL: readonly (readonly [string, 'up' | 'kind', readonly string[], readon
     ['cgroups', 'netfilter'],
     [new RegExp(`${NO_LIMITS}.*no cgroup file system`), /host ports do not work/],
   ],
-  ['no-xt-comment', 'up', [], []],
+  ['no-xt-comment dangling-docker-link', 'up', [], []],
   ['user-namespace', 'up', ['cgroups', 'userns'], [/block volumes.*user namespace/]],
   [ALL, 'up', ALL_ROWS, [NO_POLICIES]],
   [ALL, 'kind', ALL_ROWS, [new RegExp(NO_LIMITS)]],

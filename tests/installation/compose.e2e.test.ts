@@ -182,6 +182,20 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
   test('a pod reaches a server on the host by name', () =>
     checkHostNames((script) => kubectl('exec', 'deployment/web', '--', 'sh', '-c', script)));
 
+  test("HOSTPATH-1 a pod that mounts the Docker socket gets its node's engine, not the host's", async () => {
+    const volumes = [{ name: 'socket', hostPath: { path: '/var/run/docker.sock' } }];
+    const volumeMounts = [{ name: 'socket', mountPath: '/socket' }];
+    const command = ['stat', '-c', '%d:%i', '/socket'];
+    const containers = [{ name: 'c', image: TEST_IMAGE, command, volumeMounts }];
+    const spec = { nodeName: 'node-1', restartPolicy: 'Never', volumes, containers };
+    await kubectl('run', 'monitor', `--image=${TEST_IMAGE}`, `--overrides=${JSON.stringify({ spec })}`);
+    const inPod = await eventually('the output', () => kubectl('logs', 'monitor'), 60_000, 500);
+    await kubectl('delete', 'pod', 'monitor');
+
+    const onNode = await composed('exec', '-T', 'node-1', 'stat', '-c', '%d:%i', '/var/run/docker.sock');
+    assert.equal(inPod.trim(), onNode.trim());
+  });
+
   let balancerIp = '';
   /** Sends a request to the address, and returns the pod's response, or undefined on failure. */
   const answer = (address: string, host = address) =>

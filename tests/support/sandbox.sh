@@ -37,6 +37,10 @@ machine)
     cd "$here"
   fi
   mount -t tmpfs tmpfs /run
+  if has dangling-docker-link; then
+    mount -t tmpfs -o mode=755 tmpfs /var/lib
+    ln -s /missing-disk/docker /var/lib/docker
+  fi
 
   if has no-memory-v1; then umount $cgroups/memory; fi
   if has no-controllers-v2 || has threaded-cgroup || has no-cgroups; then umount --recursive $cgroups; fi

@@ -164,6 +164,21 @@ test("a new pod's fsGroup adds permissions to a claim, and keeps its owner", asy
   assert.equal(access(join(disk, 'a'))[0], 0o660);
 });
 
+test('a claim that is listed twice is set up for writing if one of its volumes is writable', async (t) => {
+  const { volumes, claim, folder } = testNode(t);
+  const writable = claim('local', { local: { path: folder('disk') } });
+  const readOnly = { persistentVolumeClaim: { claimName: 'local', readOnly: true } };
+  const modeAfter = async (...sources: Source[]) => {
+    makePrivate(folder('disk'));
+    const { mounts } = await start(volumes, podWith(...sources));
+    await volumes.tearDown(META.uid);
+    return [access(folder('disk'))[0], ...mounts.slice(0, 2).map((mount) => mount.readOnly)];
+  };
+
+  assert.deepEqual(await modeAfter(readOnly, writable), [0o2770, true, false]);
+  assert.deepEqual(await modeAfter(readOnly, readOnly), [0o700, true, true]);
+});
+
 test('a container restarts with the old files after its Secret is deleted', async (t) => {
   const { client, clock, volumes, newKubelet } = testNode(t);
   const pod = podWith(SECRET);
