@@ -4,9 +4,7 @@ import type { KeyPair } from './authority.ts';
 
 /** The user's credentials: a certificate with its key, the path of a file that holds both, or a token. */
 type Credentials =
-  | { readonly client: KeyPair }
-  | { readonly certificateFile: string }
-  | { readonly token: string };
+  { readonly client: KeyPair } | { readonly certificateFile: string } | { readonly token: string };
 
 interface ClusterAccess {
   /** The name of the cluster. */

@@ -6,8 +6,7 @@ import { realClock } from '@kubelab/component-base';
  * With `drop`, connections are closed and new ones are refused.
  */
 export type LinkState =
-  | { readonly type: 'pass' | 'blackhole' | 'drop' }
-  | { readonly type: 'delay'; readonly delayMs: number };
+  { readonly type: 'pass' | 'blackhole' | 'drop' } | { readonly type: 'delay'; readonly delayMs: number };
 
 /** The direction of traffic: `there` is from client to server, and `back` is from server to client. */
 export type Way = 'there' | 'back';

@@ -78,11 +78,4 @@ export interface ComprehensionNode extends Node {
 }
 
 export type Expression =
-  | LiteralNode
-  | IdentifierNode
-  | SelectNode
-  | CallNode
-  | ListNode
-  | MapNode
-  | StructNode
-  | ComprehensionNode;
+  LiteralNode | IdentifierNode | SelectNode | CallNode | ListNode | MapNode | StructNode | ComprehensionNode;

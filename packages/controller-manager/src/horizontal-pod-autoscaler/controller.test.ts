@@ -95,7 +95,7 @@ async function start(spec: Partial<HorizontalPodAutoscalerSpec> = {}, replicas =
     };
     client.raw = async (verb, path, body) => {
       if (path === '/apis') {
-        const { groups } = (await raw(verb, path, body)) as APIGroupList;
+        const { groups } = await raw<APIGroupList>(verb, path, body);
         return { groups: [...groups, ...GROUPS] } as never;
       }
       if (path === '/apis/networking.k8s.io/v1')
@@ -110,7 +110,7 @@ async function start(spec: Partial<HorizontalPodAutoscalerSpec> = {}, replicas =
           items: values.map((value, i) => ({ describedObject: { name: `web-${i}` }, timestamp, value })),
         } as never;
       }
-      if (!path.startsWith('/apis/metrics.k8s.io')) return (await raw(verb, path, body)) as never;
+      if (!path.startsWith('/apis/metrics.k8s.io')) return raw<never>(verb, path, body);
       if (web.load === undefined) throw errors.notFound({ group: 'metrics.k8s.io', resource: 'pods' }, '');
       const usage = { cpu: `${web.load}m` };
       const items = client.objects(Pod).map(({ metadata }) => ({

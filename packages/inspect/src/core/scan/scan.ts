@@ -95,9 +95,10 @@ export async function scan(
     const isLost = facts?.isGone === true && facts.object && controllerOf(facts.object) === undefined;
     return isLost && whyEvicted(facts as Facts<Pod>) ? sightingsOf(facts, [pod], workloadOf) : [];
   };
+  const removed = await removedPods(pods, look);
   const sightings = await Promise.all([
     components(look),
-    ...(await removedPods(pods, look)).map((pod) => turns.run(() => examineRemoved(pod))),
+    ...removed.map((pod) => turns.run(() => examineRemoved(pod))),
     ...groups.map((group) => turns.run(() => examine(group))),
   ]);
   const isOutside = (service: Subject) => namespace !== undefined && service.namespace !== namespace;

@@ -27,14 +27,7 @@ export interface Host {
 }
 
 export type EngineMode =
-  | 'rootful'
-  | 'rootless'
-  | 'remapped'
-  | 'desktop'
-  | 'colima'
-  | 'vm'
-  | 'remote'
-  | 'windows';
+  'rootful' | 'rootless' | 'remapped' | 'desktop' | 'colima' | 'vm' | 'remote' | 'windows';
 
 /** Why an engine cannot run a lab, and how to fix it. */
 export interface Obstacle {
@@ -58,8 +51,7 @@ export interface RunningEngine {
 }
 
 export type Engine =
-  | RunningEngine
-  | ({ readonly state: 'absent' | 'denied' | 'stopped' | 'waking' | 'podman' } & Obstacle);
+  RunningEngine | ({ readonly state: 'absent' | 'denied' | 'stopped' | 'waking' | 'podman' } & Obstacle);
 
 /** The fields of `docker info` that matter here. */
 export interface EngineInfo {

@@ -6,8 +6,7 @@ import type { AnyClaim } from './types.ts';
 export const BINDING_TIMEOUT_MS = 600_000;
 
 export type Readiness =
-  | { readonly is: 'ready' | 'waiting' }
-  | { readonly is: 'failed'; readonly why: string };
+  { readonly is: 'ready' | 'waiting' } | { readonly is: 'failed'; readonly why: string };
 
 export function readinessOf({ metadata, status }: AnyClaim, nowMs: number): Readiness {
   const { allocation, devices = [] } = status ?? {};
