@@ -9,7 +9,7 @@ import {
 } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { DriverLab } from '@kubelab/lab';
-import { adminClient } from './clients.ts';
+import { readApiText } from '@kubelab/lab/api';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 /** The name suffix of kubelab's built-in storage provisioners. */
@@ -60,16 +60,17 @@ function isBeingReclaimed({ spec, status }: PersistentVolume): boolean {
   return status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy !== 'Retain';
 }
 
-/** This timeout is short, because a stopped lab never responds and the wait delays its removal. */
+/** This timeout is short, because a paused API server never responds and the wait delays its removal. */
 const ANSWER_MS = 1500;
 
 /** Returns the claims whose data is deleted with the lab, as `namespace/name`. These are the claims whose volumes the lab provisioned. */
 export async function claimsWithData(lab: DriverLab): Promise<string[]> {
   try {
-    using client = await adminClient(lab);
-    const timeUp = delay(ANSWER_MS, undefined, { ref: false });
-    const found = await Promise.race([client.list(PersistentVolume), timeUp]);
-    return (found?.items ?? []).filter(isOfLab).map(claimNameOf).toSorted();
+    // The typed client would retry a refused connection, and so delay the removal of a stopped lab.
+    const timeUp = delay(ANSWER_MS, '{"items":[]}', { ref: false });
+    const list = await Promise.race([readApiText(lab, '/api/v1/persistentvolumes'), timeUp]);
+    const { items } = JSON.parse(list) as { items: PersistentVolume[] };
+    return items.filter(isOfLab).map(claimNameOf).toSorted();
   } catch {
     // The list only adds a line to the report of `down`, which must also work if the API does not.
     return [];
