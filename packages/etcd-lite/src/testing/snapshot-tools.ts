@@ -69,15 +69,18 @@ export async function startRestored(
 
 /** Waits until the cluster can serve a linearizable read, which requires a quorum. */
 export async function answering(cluster: ProcessCluster): Promise<void> {
-  const client = cluster.client();
-  try {
-    await eventually(
-      'the cluster answers',
-      () => client.range({ key: Buffer.from('x') }, { timeoutMs: 1000 }),
-      20_000,
-    );
-  } finally {
-    client.close();
+  // A quorum responds before its last member listens, so each member is asked.
+  for (const endpoint of cluster.endpoints) {
+    const client = cluster.client([endpoint]);
+    try {
+      await eventually(
+        `${endpoint} answers`,
+        () => client.range({ key: Buffer.from('x') }, { timeoutMs: 1000 }),
+        20_000,
+      );
+    } finally {
+      client.close();
+    }
   }
 }
 
