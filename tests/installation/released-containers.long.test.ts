@@ -3,9 +3,10 @@
  * Tests that today's kubelab keeps the files of a lab with containers that a released commit created.
  * `upgrade.long.test.ts` covers an older image.
  */
-import { rm } from 'node:fs/promises';
+import { mkdtemp, rename, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test, type TestContext } from 'node:test';
+import { after, before, suite, test, type TestContext } from 'node:test';
 import { probeNetns } from '@kubelab/lab/netns';
 import { withoutKubectl } from '../crashtest/support.ts';
 import { reserveEngine, startEngine } from '../support/engine.ts';
@@ -25,19 +26,18 @@ const UNAVAILABLE = {
  * Has the release create a lab with containers, fills its volumes, and then updates it and changes a setting
  * with today's code.
  */
-async function updateContainerLab(t: TestContext, commit: string, driver: string): Promise<void> {
+async function updateContainerLab(t: TestContext, checkout: string, driver: string): Promise<void> {
   const lab = new TestLab('released');
   const stopEngine = driver === 'docker' ? await startEngine() : undefined;
   t.after(async () => {
     await lab.remove();
     await stopEngine?.();
   });
-  const [checkout, image] = [join(lab.home, '.release'), join(lab.home, 'web.tar')];
+  const image = join(lab.home, 'web.tar');
   const options = { timeoutMs: 1_200_000, env: { KUBELAB_HOME: lab.home } };
   const released = async (...words: string[]) =>
     must(words.join(' '), await execute(join(checkout, 'kubelab'), [...words, '--name', lab.name], options));
 
-  await extractCommit(commit, checkout);
   await released(
     'up',
     `--driver=${driver}`,
@@ -51,7 +51,9 @@ async function updateContainerLab(t: TestContext, commit: string, driver: string
   const checkFiles = await fillNode(toolsOf(lab), join(ROOT, 'NOTICE'));
 
   await lab.ok(['stop']);
-  await rm(checkout, { recursive: true });
+  // Nothing that was stored may depend on the release's code.
+  await rename(checkout, `${checkout}.away`);
+  t.after(() => rename(`${checkout}.away`, checkout));
   await lab.ok(['start'], options);
   await checkFiles();
 
@@ -60,12 +62,22 @@ async function updateContainerLab(t: TestContext, commit: string, driver: string
 }
 
 for (const [commit, formats] of Object.entries(RELEASES)) {
-  const skip = withoutKubectl || (await commitMissing(commit));
+  if (!formats.includes('containers')) continue;
 
-  for (const [driver, unavailable] of formats.includes('containers') ? Object.entries(UNAVAILABLE) : [])
-    test(
-      `a ${driver} lab of commit ${commit} keeps its files and the data of each kind of volume`,
-      { skip: skip || unavailable, timeout: 3_000_000 },
-      (t) => updateContainerLab(t, commit, driver),
-    );
+  // The labs share a checkout, because installing and bundling it takes as long as a lab.
+  suite(`commit ${commit}`, { skip: withoutKubectl || (await commitMissing(commit)) }, () => {
+    let folder = '';
+    before(async () => {
+      folder = await mkdtemp(join(tmpdir(), 'kubelab-release-'));
+      await extractCommit(commit, join(folder, 'checkout'));
+    });
+    after(() => rm(folder, { recursive: true, force: true }));
+
+    for (const [driver, skip] of Object.entries(UNAVAILABLE))
+      test(
+        `its ${driver} lab keeps its files and the data of each kind of volume`,
+        { skip, timeout: 3_000_000 },
+        (t) => updateContainerLab(t, join(folder, 'checkout'), driver),
+      );
+  });
 }

@@ -70,7 +70,8 @@ async function scale(lab: TestLab, replicas: number): Promise<void> {
 for (const [commit, formats] of Object.entries(RELEASES)) {
   const skip = withoutKubectl || (await commitMissing(commit));
 
-  suite(`what commit ${commit} stored`, { skip, timeout: 1_800_000 }, () => {
+  // A crash test mostly waits, so it runs in parallel with the work on the lab.
+  suite(`what commit ${commit} stored`, { skip, concurrency: 2, timeout: 1_800_000 }, () => {
     const lab = new TestLab('released');
     const env = {
       KUBELAB_HOME: lab.home,
@@ -123,6 +124,33 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
       await lab.ok(['stop']);
     }
 
+    /** A whole crash test takes minutes, so start the release at the fault that reveals the bug. */
+    async function writeReplay(checkout: string): Promise<void> {
+      const at = { action: 'create', resource: 'secrets', object: 'Secret db-tls', fields: '', nth: 1 };
+      const start = {
+        kind: 'CrashtestReplay',
+        format: 1,
+        operator: operator('crash'),
+        workload: create(),
+        fault: { type: 'crash', at },
+      };
+      await writeFile(fileOf('start.json'), JSON.stringify(start));
+
+      // The later releases repeat a replay five times by default.
+      const repeats = existsSync(join(checkout, 'packages/crashtest/src/replay.ts'));
+      const found = await node(
+        join(checkout, MAIN),
+        'crashtest',
+        '--replay',
+        fileOf('start.json'),
+        '--settle=2s',
+        ...(repeats ? ['--attempts=1'] : []),
+        '--report',
+        fileOf('report'),
+      );
+      assert.equal(found.code, 1, found.stdout + found.stderr);
+    }
+
     async function assertState(of: TestLab): Promise<void> {
       assert.equal(await wordIn(of), commit);
       if (rows !== '') assert.equal(await readFile(join(of.folder, rows), 'utf8'), commit);
@@ -133,10 +161,12 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
       const folder = fileOf('.release');
       const checkout = await checkOut(commit, folder);
       const main = join(checkout, MAIN);
-      if (formats.includes('lab'))
-        await fillLab(
-          async (...words) => void must(words.join(' '), await node(main, ...words, '--name', lab.name)),
-        );
+      const released = async (...words: string[]) =>
+        void must(words.join(' '), await node(main, ...words, '--name', lab.name));
+      await Promise.all([
+        formats.includes('lab') ? fillLab(released) : undefined,
+        formats.includes('replay') ? writeReplay(checkout) : undefined,
+      ]);
       if (formats.includes('progress')) {
         const script = join(checkout, 'packages/learn/src/pass-course.js');
         await writeFile(script, PASS_COURSE);
@@ -147,24 +177,26 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
     });
     after(() => lab.remove());
 
-    formatTest('lab', 'its lab starts, and keeps its data', async () => {
-      await lab.ok(['start'], SLOW);
-      await assertState(lab);
-    });
+    suite('the lab', { concurrency: 1 }, () => {
+      formatTest('lab', 'its lab starts, and keeps its data', async () => {
+        await lab.ok(['start'], SLOW);
+        await assertState(lab);
+      });
 
-    formatTest('save', 'its save is restored', async () => {
-      await lab.kubectlOk(['delete', 'configmap/state']);
-      await writeFile(join(lab.folder, rows), 'today');
-      await lab.ok(['reset', 'old'], SLOW);
-      await assertState(lab);
-    });
+      formatTest('save', 'its save is restored', async () => {
+        await lab.kubectlOk(['delete', 'configmap/state']);
+        await writeFile(join(lab.folder, rows), 'today');
+        await lab.ok(['reset', 'old'], SLOW);
+        await assertState(lab);
+      });
 
-    formatTest('backup', 'its backup is restored', async (t) => {
-      await lab.ok(['stop']);
-      const copy = new TestLab('restored');
-      t.after(() => copy.remove());
-      await copy.ok(['restore', fileOf('old.tar.gz')], SLOW);
-      await assertState(copy);
+      formatTest('backup', 'its backup is restored', async (t) => {
+        await lab.ok(['stop']);
+        const copy = new TestLab('restored');
+        t.after(() => copy.remove());
+        await copy.ok(['restore', fileOf('old.tar.gz')], SLOW);
+        await assertState(copy);
+      });
     });
 
     formatTest('recording', 'its recording is read', async () => {
@@ -186,30 +218,6 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
     });
 
     formatTest('replay', 'its replay file reproduces the finding', async () => {
-      // A whole crash test takes minutes, so start the release at the fault that reveals the bug. It then writes its own replay file.
-      const at = { action: 'create', resource: 'secrets', object: 'Secret db-tls', fields: '', nth: 1 };
-      const start = {
-        kind: 'CrashtestReplay',
-        format: 1,
-        operator: operator('crash'),
-        workload: create(),
-        fault: { type: 'crash', at },
-      };
-      await writeFile(fileOf('start.json'), JSON.stringify(start));
-      const checkout = await checkOut(commit, fileOf('.crashtest'));
-      // The later releases repeat a replay five times by default.
-      const repeats = existsSync(join(checkout, 'packages/crashtest/src/replay.ts'));
-      const found = await node(
-        join(checkout, MAIN),
-        'crashtest',
-        '--replay',
-        fileOf('start.json'),
-        '--settle=2s',
-        ...(repeats ? ['--attempts=1'] : []),
-        '--report',
-        fileOf('report'),
-      );
-      assert.equal(found.code, 1, found.stdout + found.stderr);
       const replay = fileOf('report/finding-1/replay.json');
       const { code, stdout, stderr } = await crashtest(lab.home, '--replay', replay, '--attempts=1');
       assert.equal(code, 1, stdout + stderr);
