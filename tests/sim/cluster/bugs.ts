@@ -23,17 +23,18 @@ export const GUARDS = [
 
 export const CLUSTER_BUGS = bugsIn('', {
   'client/src/informer/informer.ts': {
-    'relist-misses-deletions': ['for (const key of gone)', '$& if (!BUG)'],
+    'relist-misses-deletions': ['for (const key of gone)', '$& if (!BUG)', 2],
   },
   'apiserver/src/objects/objects.ts': {
     'address-taken-from-cache': [
       '].map((absent)',
       '].filter((key) => key === storeKey || !BUG).map((absent)',
+      4,
     ],
   },
-  'apiserver/src/subresources/binding.ts': { 'pod-bound-again': ['if (pod.spec.nodeName', '$& && !BUG'] },
+  'apiserver/src/subresources/binding.ts': { 'pod-bound-again': ['if (pod.spec.nodeName', '$& && !BUG', 75] },
   'scheduler/src/scheduler.ts': {
-    'failed-binding-not-retried': ['this.#retry(queued, `binding rejected:', 'if (!BUG) $&'],
+    'failed-binding-not-retried': ['this.#retry(queued, `binding rejected:', 'if (!BUG) $&', 1],
   },
   'scheduler/src/shell/bind.ts': {
     'server-error-frees-room': ['error.maybeSent : isServerError(error)', '$& && !BUG', 72],
@@ -51,7 +52,7 @@ export const CLUSTER_BUGS = bugsIn('', {
     ],
   },
   'kubelet/src/pods/status-writer.ts': {
-    'pod-stays-unready': ['inApi !== undefined && inApi.status !== ours.status', '$& && !BUG'],
+    'pod-stays-unready': ['inApi !== undefined && inApi.status !== ours.status', '$& && !BUG', 60],
   },
   'controller-manager/src/node-lifecycle/controller.ts': {
     // Only a change of readiness removes an eviction taint, so a failed write or a new leader leaves it there.
@@ -59,12 +60,14 @@ export const CLUSTER_BUGS = bugsIn('', {
       'const waitMs = await updateTaints(node);',
       `const isOld = readiness(node) === 'True' && lastReadiness.get(name) === 'True' && hasEvictionTaint(node);
       const waitMs = isOld && BUG ? undefined : await updateTaints(node).catch((error) => { if (!BUG) throw error; });`,
+      16,
     ],
   },
   'controller-manager/src/shared/pod-condition.ts': {
     'eviction-is-forced': [
       'await client.delete(Pod, refOf(pod), ',
       'if (BUG) await client.delete(Pod, refOf(pod), { gracePeriodSeconds: 0 }); else $&',
+      66,
     ],
   },
 });

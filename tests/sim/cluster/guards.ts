@@ -153,7 +153,7 @@ export const CONTROLLER_GUARDS: Edits = {
     'collected-pod-uid': ['{ uid: pod.metadata.uid }', 'BUG ? {} : $&', 63],
   },
   'node-ipam/controller.ts': {
-    'cidr-reserved': ['justAssigned.set(name, podCIDRs)', 'BUG || $&', 63],
+    'cidr-reserved': ['justAssigned.set(name, podCIDRs)', 'BUG || $&', 1],
     'cidr-node-uid': ['{ uid: node.metadata.uid }', 'BUG ? {} : $&', 63],
   },
   'disruption/plan.ts': {
