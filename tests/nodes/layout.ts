@@ -146,6 +146,18 @@ export function testLayout(driver: string, runtime: keyof typeof RUNTIMES): void
     }
   });
 
+  test("the first pod that mounts a container's log file can read it", async () => {
+    await create(pod('writer', {}, 'echo hello'));
+    await ready('writer');
+    const id = await lab.kubectlOk(['get', 'pod', 'writer', '-o', 'jsonpath={..containerID}']);
+    const path = `/var/log/containers/writer_default_c-${id.split('//')[1]}.log`;
+
+    await create(pod('reader', { log: { hostPath: { path, type: 'FileOrCreate' } } }));
+    await ready('reader');
+    await eventually('the log line', () => inPod('reader', 'grep hello /v/log'), WAIT_MS, 1000);
+    await lab.kubectlOk(['delete', 'pod', 'writer', 'reader'], SLOW);
+  });
+
   test("the node's processes have the names of their programs", async () => {
     const names = (await onNode('cat /proc/[0-9]*/comm || true')).split('\n');
     assert.ok(names.includes('kubelet') && !names.includes('MainThread'), names.join());

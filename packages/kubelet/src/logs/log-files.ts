@@ -4,6 +4,7 @@ import { type Clock, errorMessage, type Logger, logFailure } from '@kubelab/comp
 import { expecting } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import { RUNS_KEPT } from '../core/garbage.ts';
 import { containerLogPath, podUidOfFolder } from '../core/names.ts';
 import type { PodWorkerRegistry } from '../core/pod-worker-registry.ts';
@@ -43,6 +44,7 @@ export class LogFiles {
   readonly #podDir: string;
   /** The copies by container ID. A finished copy stays here, so that it is not repeated. */
   readonly #copies = new Map<string, { readonly copy: LogCopy; readonly podUid: string; isDone: boolean }>();
+  readonly #passes = new Semaphore(1);
 
   constructor(options: LogFilesOptions, limits = LIMITS) {
     this.#options = { ...options, ...limits, ...logLimits(options.flags) };
@@ -77,7 +79,20 @@ export class LogFiles {
     });
   }
 
-  async sync(): Promise<void> {
+  /**
+   * Creates the log files before a pod mounts them. The pod would otherwise start with an empty folder, or
+   * keep the empty file that a `FileOrCreate` volume puts in a log's place.
+   */
+  async provideFor(pod: PodObject): Promise<void> {
+    if (this.#options.runtime.isHollow || !readsLogs(pod, this.#podDir)) return;
+    await this.#attempt(pod.metadata.name, () => this.sync());
+  }
+
+  sync(): Promise<void> {
+    return this.#passes.run(() => this.#sync());
+  }
+
+  async #sync(): Promise<void> {
     const { runtime, workers } = this.#options;
     const containerDir = linkFolder(this.#podDir);
     let records = workers.containers().filter(({ startedAtMs }) => startedAtMs !== undefined);
@@ -197,8 +212,7 @@ export class LogFiles {
 export function readsLogs(pod: PodObject, podDir: string): boolean {
   return (pod.spec.volumes ?? []).some(({ hostPath }) => {
     const path = `${hostPath?.path.replace(/\/+$/, '')}/`;
-    return (
-      hostPath !== undefined && (`${podDir}/`.startsWith(path) || path.startsWith('/var/log/containers/'))
-    );
+    const isInside = path.startsWith(`${podDir}/`) || path.startsWith('/var/log/containers/');
+    return hostPath !== undefined && (isInside || `${podDir}/`.startsWith(path));
   });
 }

@@ -77,13 +77,14 @@ test('detects pods that mount the log folder, a parent or a subfolder', () => {
     '/var/log/',
     '/var/log/pods',
     '/var/log/containers/x',
+    '/var/log/pods/x/app/0.log',
     '/',
     '/var/lib',
     '/var/logs',
   ];
   assert.deepEqual(
     paths.map((path) => readsLogs(pod('agent', path), '/var/log/pods')),
-    [true, true, true, true, true, false, false],
+    [true, true, true, true, true, true, false, false],
   );
 });
 

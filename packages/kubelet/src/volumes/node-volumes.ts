@@ -58,6 +58,7 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     guard: hostPathGuard(facts.ownPaths, flags['private-runtime']),
     warnIfLost: warning === undefined ? undefined : lostPathWarner(deps.event, warning),
     warnIfIgnored: runtime.scheme === 'docker' ? cniPathWarner(deps.event) : undefined,
+    provideLogs: (pod) => deps.logFiles.provideFor(pod),
     sources: { objects, tokens, fields },
     labVolumes: new LabVolumes({ nodeDir: join(rootDir, 'volumes'), sharedDir: flags['shared-volumes-dir'] }),
     // Look up the CSI support lazily, because the kubelet's optional features have not finished loading yet.

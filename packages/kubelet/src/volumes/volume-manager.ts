@@ -53,6 +53,8 @@ export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' 
   readonly warnIfLost?: PathWarner | undefined;
   /** Set if the runtime does not read the node's CNI folders. */
   readonly warnIfIgnored?: PathWarner | undefined;
+  /** Creates the node's log files, if the pod mounts them. */
+  provideLogs?(pod: PodObject): Promise<void>;
   /** Opens the contents of an image volume as an archive stream. */
   openImage(pod: PodObject, volume: VolumeSpec): Promise<Readable>;
   /** If the runtime can mount images itself, pulls the volume's image and returns the runtime's name for that image. */
@@ -96,6 +98,7 @@ export class VolumeManager {
     const state = this.#stateOf(pod.metadata.uid);
     const entries = usedVolumes(pod).map(async (volume) => {
       const { path } = await state.once(volume.name, async () => {
+        if (volume.hostPath !== undefined) await this.#options.provideLogs?.(pod);
         const prepared = await this.#prepare(pod, volume);
         for (const warn of [this.#options.warnIfLost, this.#options.warnIfIgnored])
           if (prepared.nodePath !== undefined) await warn?.(pod, volume, prepared.nodePath);
