@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { createServer } from 'node:https';
 import { type AddressInfo, connect } from 'node:net';
-import { pipeline } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { harmless } from '@kubelab/component-base/errors';
 import { servingCertificate } from './envtest.ts';
 
@@ -36,7 +36,7 @@ export async function startCodespaceProxy() {
     const options = rewrite(incoming);
     if (Number.isNaN(options.port)) return void response.setHeader('content-type', 'text/html').end();
     const outgoing = request(options, (answer) => {
-      pipeline(answer, response.writeHead(answer.statusCode ?? 502, answer.headers), closed);
+      pipeline(answer, response.writeHead(answer.statusCode ?? 502, answer.headers)).catch(closed);
     });
     incoming.pipe(outgoing).on('error', () => response.destroy());
   });
@@ -45,7 +45,7 @@ export async function startCodespaceProxy() {
     const lines = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}\r\n`);
     const backend = connect(port, host);
     backend.write(`GET ${path} HTTP/1.1\r\n${lines.join('')}\r\n`);
-    pipeline(socket, backend, socket, closed);
+    pipeline(socket, backend, socket).catch(closed);
   });
   return proxy;
 }
