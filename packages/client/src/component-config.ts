@@ -17,6 +17,8 @@ export interface ConfigKind {
   readonly renamed: Readonly<Record<string, string>>;
   /** Functions that convert a field's value to a flag value (a string or a list). By default, a map becomes a list of `key=value` items. */
   readonly converted?: Readonly<Record<string, (value: never) => unknown>>;
+  /** The values of fields that cannot be changed. Only another value is reported as ignored. */
+  readonly fixed?: Fields;
   /** Throws if the configuration has an unsupported setting that cannot safely be ignored. */
   readonly check?: (config: Fields) => void;
 }
@@ -30,6 +32,7 @@ export function configReader({
   flags,
   renamed,
   converted = {},
+  fixed = {},
   check,
 }: ConfigKind): (text: string, base?: ConfigFile) => ConfigFile {
   return (text, base) => {
@@ -52,7 +55,7 @@ export function configReader({
         values[flag] = convert === undefined ? wordsOf(value) : convert(value as never);
       else if (isMap(value))
         for (const [field, inner] of Object.entries(value)) take(`${path}.${field}`, inner);
-      else ignored.push(path);
+      else if (value !== fixed[path]) ignored.push(path);
     };
     for (const [field, value] of Object.entries(config))
       if (field !== 'kind' && field !== 'apiVersion') take(field, value);

@@ -48,6 +48,20 @@ staticPodPath: /manifests
   assert.deepEqual(ignored, []);
 });
 
+test("access settings are reported as ignored only if they differ from the kubelet's behavior", () => {
+  const ignoredIn = (anonymous: boolean, mode: string) =>
+    readKubeletConfig(`
+kind: KubeletConfiguration
+authentication: {anonymous: {enabled: ${anonymous}}, webhook: {enabled: true}}
+authorization: {mode: ${mode}}`).ignored;
+
+  assert.deepEqual(ignoredIn(false, 'Webhook'), []);
+  assert.deepEqual(ignoredIn(true, 'AlwaysAllow'), [
+    'authentication.anonymous.enabled',
+    'authorization.mode',
+  ]);
+});
+
 test('a config file without a kind is read as flags; a wrong kind or disabled webhook authentication is rejected', () => {
   assert.deepEqual(readKubeletConfig('max-pods: 5\r\n').values, { 'max-pods': 5 });
   assert.throws(() => readKubeletConfig('kind: Pod'), /its kind is "Pod", not KubeletConfiguration/);

@@ -38,6 +38,11 @@ export const readKubeletConfig = configReader({
     'healthz-port': String,
     'image-gc-low-threshold': String,
   },
+  fixed: {
+    'authentication.anonymous.enabled': false,
+    'authentication.webhook.enabled': true,
+    'authorization.mode': 'Webhook',
+  },
   check({ authentication }) {
     if ((authentication as { webhook?: { enabled?: boolean } } | undefined)?.webhook?.enabled === false)
       throw new Error('authentication.webhook.enabled cannot be false: this kubelet always accepts tokens');

@@ -42,6 +42,7 @@ test('every setting of the kubelet is either in its environment or in one of its
   const config = files['/var/lib/kubelet/config.yaml'] ?? '';
   assert.doesNotMatch(config, /undefined|NaN|172\.18/);
   assert.match(config, /^featureGates:\n {2}ImageVolume: true$/m);
+  assert.match(config, /^ {2}anonymous:\n {4}enabled: false$[^]*^authorization:\n {2}mode: Webhook$/m);
   assert.match(config, /^podCIDR: 10\.244\.9\.0\/24$/m);
 });
 

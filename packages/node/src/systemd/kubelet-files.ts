@@ -102,7 +102,10 @@ function configuration(settings: FlagValues): string {
     'kind: KubeletConfiguration',
     // The kubelet listens on all addresses, because the node's address may change when it restarts.
     `address: ${String(settings.address).includes(':') ? '"::"' : '0.0.0.0'}`,
-    `authentication:\n  x509:\n    clientCAFile: ${CA_FILE}`,
+    // These are the defaults, but audit tools such as kube-bench report them as insecure if they are missing.
+    'authentication:\n  anonymous:\n    enabled: false\n  webhook:\n    enabled: true',
+    `  x509:\n    clientCAFile: ${CA_FILE}`,
+    'authorization:\n  mode: Webhook',
     "# kubelab's kubelet supports only this cgroup driver.\ncgroupDriver: cgroupfs",
     `cgroupRoot: ${settings['cgroup-root']}`,
     `clusterDNS:\n- ${settings['cluster-dns']}`,
