@@ -162,7 +162,7 @@ describe('tools for snapshots', { skip }, () => {
     });
     try {
       const two = restored.endpoints.slice(0, 2);
-      await answering(restored);
+      await answering(restored, two);
       for (const endpoint of two) assert.equal(await etcdctl(endpoint, 'get', 'k'), 'k\nv\n');
       const third = must(restored.members[2]);
       await eventually('the third gives up', () => (third.child?.exitCode ?? null) !== null, 20_000);

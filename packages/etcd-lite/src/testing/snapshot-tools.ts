@@ -67,10 +67,9 @@ export async function startRestored(
   return cluster;
 }
 
-/** Waits until the cluster can serve a linearizable read, which requires a quorum. */
-export async function answering(cluster: ProcessCluster): Promise<void> {
-  // A quorum responds before its last member listens, so each member is asked.
-  for (const endpoint of cluster.endpoints) {
+/** Waits until each of the members can serve a linearizable read, which requires a quorum. */
+export async function answering(cluster: ProcessCluster, endpoints = cluster.endpoints): Promise<void> {
+  for (const endpoint of endpoints) {
     const client = cluster.client([endpoint]);
     try {
       await eventually(
