@@ -382,6 +382,9 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
     assert.match(await kubelab('status'), /certificates expire on/);
 
     await composed('up', '-d');
+    // Compose does not always wait for the init container if the other containers were already running.
+    const init = (await composed('ps', '--all', '--quiet', 'init')).trim();
+    assert.equal(await run('docker', ['wait', init]), '0\n');
 
     const after = await startTimes();
     assert.equal(after.filter((time) => !before.includes(time)).length, before.length);
