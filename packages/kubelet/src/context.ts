@@ -4,9 +4,8 @@ import type { Clock, Logger, Metrics, Random } from '@kubelab/component-base';
 import type { ImageSource } from './core/image-source.ts';
 import type { PodWorkerRegistry } from './core/pod-worker-registry.ts';
 import type { Runtime } from './core/runtime.ts';
-import type { PodEvent } from './core/types.ts';
+import type { PodEvent, PodObject } from './core/types.ts';
 import type { KubeletFlags } from './flags.ts';
-import type { LogFiles } from './logs/log-files.ts';
 import type { NodeFacts } from './machine/node-facts.ts';
 import type { PodCidrFile } from './machine/pod-cidr.ts';
 
@@ -42,7 +41,7 @@ export interface KubeletContext extends KubeletOptions {
   readonly reportsProgress: boolean;
   /** True if a separately installed CNI plugin provides the pod network. */
   readonly usesCniPlugin: boolean;
-  readonly logFiles: Pick<LogFiles, 'run' | 'provideFor'>;
+  readonly logFiles: { run(signal: AbortSignal): Promise<void>; provideFor(pod: PodObject): Promise<void> };
   readonly events: EventRecorder;
   readonly event: PodEvent;
 }
