@@ -64,7 +64,7 @@ async function updateContainerLab(t: TestContext, checkout: string, driver: stri
 for (const [commit, formats] of Object.entries(RELEASES)) {
   if (!formats.includes('containers')) continue;
 
-  // The labs share a checkout, because installing and bundling it takes as long as a lab.
+  // The labs share a checkout, because installing and bundling it takes as long as testing one lab.
   suite(`commit ${commit}`, { skip: withoutKubectl || (await commitMissing(commit)) }, () => {
     let folder = '';
     before(async () => {

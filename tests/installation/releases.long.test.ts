@@ -124,7 +124,7 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
       await lab.ok(['stop']);
     }
 
-    /** A whole crash test takes minutes, so start the release at the fault that reveals the bug. */
+    /** A whole crash test takes minutes, so the release only replays the fault that reveals the bug. */
     async function writeReplay(checkout: string): Promise<void> {
       const at = { action: 'create', resource: 'secrets', object: 'Secret db-tls', fields: '', nth: 1 };
       const start = {

@@ -17,7 +17,7 @@ export interface ConfigKind {
   readonly renamed: Readonly<Record<string, string>>;
   /** Functions that convert a field's value to a flag value (a string or a list). By default, a map becomes a list of `key=value` items. */
   readonly converted?: Readonly<Record<string, (value: never) => unknown>>;
-  /** The values of fields that cannot be changed. Only another value is reported as ignored. */
+  /** Fields that support only one value. They are reported as ignored only if the file sets a different one. */
   readonly fixed?: Fields;
   /** Throws if the configuration has an unsupported setting that cannot safely be ignored. */
   readonly check?: (config: Fields) => void;

@@ -60,14 +60,14 @@ function isBeingReclaimed({ spec, status }: PersistentVolume): boolean {
   return status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy !== 'Retain';
 }
 
-/** This timeout is short, because a paused API server never responds and the wait delays its removal. */
+/** This timeout is short, because a paused API server never responds, and the wait delays `kubelab down`. */
 const ANSWER_MS = 1500;
 
 /** Returns the claims whose data is deleted with the lab, as `namespace/name`. These are the claims whose volumes the lab provisioned. */
 export async function claimsWithData(lab: DriverLab): Promise<string[]> {
   try {
-    // The typed client would retry a refused connection, and so delay the removal of a stopped lab.
     const timeUp = delay(ANSWER_MS, '{"items":[]}', { ref: false });
+    // The typed client retries refused connections, which would delay the removal of a stopped lab.
     const list = await Promise.race([readApiText(lab, '/api/v1/persistentvolumes'), timeUp]);
     const { items } = JSON.parse(list) as { items: PersistentVolume[] };
     return items.filter(isOfLab).map(claimNameOf).toSorted();

@@ -80,8 +80,8 @@ export class LogFiles {
   }
 
   /**
-   * Creates the log files before a pod mounts them. The pod would otherwise start with an empty folder, or
-   * keep the empty file that a `FileOrCreate` volume puts in a log's place.
+   * Creates the log files before a pod mounts them. Otherwise the pod would see an empty folder, or a
+   * `FileOrCreate` volume would create an empty file where the log's symlink belongs.
    */
   async provideFor(pod: PodObject): Promise<void> {
     if (this.#options.runtime.isHollow || !readsLogs(pod, this.#podDir)) return;

@@ -102,7 +102,7 @@ function configuration(settings: FlagValues): string {
     'kind: KubeletConfiguration',
     // The kubelet listens on all addresses, because the node's address may change when it restarts.
     `address: ${String(settings.address).includes(':') ? '"::"' : '0.0.0.0'}`,
-    // These are the defaults, but audit tools such as kube-bench report them as insecure if they are missing.
+    // These are the defaults, but kube-bench's checks fail unless the file sets them explicitly.
     'authentication:\n  anonymous:\n    enabled: false\n  webhook:\n    enabled: true',
     `  x509:\n    clientCAFile: ${CA_FILE}`,
     'authorization:\n  mode: Webhook',

@@ -29,9 +29,16 @@ test('a name that coredns-custom may define is not reported as missing', async (
   assert.equal(await outcomeWith({ 'notes.txt': 'CoreDNS does not import this key' }), 'problem');
 });
 
-test("a request to the host's web port reaches only the controller that has taken the nodes' port", async () => {
+test('a request to localhost is traced only through the nodes where an installed controller uses port 80', async () => {
   const container = { ports: [{ containerPort: 80, hostPort: 80, protocol: 'TCP' }] };
-  const objects = [node('second'), ...one('traefik', { container }), ...one('a'), ...ingress()];
+  const onDeadNode = [node('dead', {}, 'Unknown'), ...one('lost', { container, nodeName: 'dead' })];
+  const objects = [
+    node('second'),
+    ...onDeadNode,
+    ...one('traefik', { container }),
+    ...one('a'),
+    ...ingress(),
+  ];
   const follow = async (...more: Stored[]) => {
     const { read, readText } = cluster([...objects, ...more]);
     const forwards = [{ hostPort: 6080, port: 80 }];

@@ -2,7 +2,7 @@
 import type { IngressClass, Pod } from '@kubelab/api';
 import { webPortsOf } from '@kubelab/api/addons';
 import { isNodeReady } from '@kubelab/api/conditions';
-import { isMemberPod, isPodTerminal } from '@kubelab/api/pods';
+import { isMemberPod, isPodReady, isPodTerminal } from '@kubelab/api/pods';
 import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { errorMessage } from '@kubelab/component-base/errors';
 import { ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
@@ -154,12 +154,17 @@ async function toAddresses(
   return [failed('Service', 'headless-port', text, `Use ${urlWith(trip, { port: String(target) })}.`)];
 }
 
-/** Returns the nodes of the pods to which the built-in ingress controller has released the port, if any. */
+/**
+ * Returns the Ready nodes on which a pod uses the port in place of the built-in ingress controller, or
+ * undefined if that controller still listens on it.
+ */
 async function nodesWithReleasedPort(trip: Trip, port: number): Promise<string[] | undefined> {
   const users = trip.running.filter((pod) => webPortsOf(pod).includes(port));
   if (users.length === 0 || (await trip.list<IngressClass>(INGRESS_CLASSES)).every(isOwnClass))
     return undefined;
-  return users.flatMap(({ spec }) => spec.nodeName ?? []);
+  const ready = users.filter(isPodReady);
+  const names = (ready.length > 0 ? ready : users).flatMap(({ spec }) => spec.nodeName ?? []);
+  return names.filter((name) => isNodeReady(trip.nodeNamed(name)));
 }
 
 async function fromOutside(trip: Trip, host: string, port: number): Promise<Step[]> {

@@ -473,14 +473,14 @@ test('an Ingress is not healthy while another controller has port 80 of the node
 test('an Ingress needs no address if its controller uses a host port', async () => {
   const traefik = make(INGRESS_CLASSES, 'own', { spec: { controller: 'traefik.io/ingress-controller' } });
   const containers = [{ name: 'main', ports: [{ containerPort: 8000, hostPort: 80 }] }];
-  const controller = make(PODS, 'traefik', { spec: { nodeName: 'node-1', containers } });
+  const starting = make(PODS, 'traefik', { spec: { nodeName: 'node-1', containers } });
+  const controller = { ...starting, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
+  const nginx = make(INGRESS_CLASSES, 'nginx', { spec: { controller: 'k8s.io/ingress-nginx' } });
   const objects = [{ ...ingress[0], status: {} }, traefik, service(), slice, pod, node] as const;
 
-  assert.match(
-    await ask([...objects, controller]),
-    /^unknown: .*usual for a controller that uses host ports/,
-  );
-  assert.equal(await outcomeOf(objects), 'controller');
+  assert.match(await ask([...objects, controller]), /^unknown: .*usual if its controller is pod traefik/);
+  for (const others of [[], [starting], [controller, nginx]])
+    assert.equal(await outcomeOf([...objects, ...others]), 'controller');
 });
 
 test('a Service without an address names the load balancer that the built-in one has yielded to', async () => {

@@ -1,6 +1,7 @@
 /** Explains why an Ingress does not route requests. */
 import type { Event, Ingress, IngressClass, Pod } from '@kubelab/api';
 import { ADDON_YIELDED, webPortsOf } from '@kubelab/api/addons';
+import { isPodReady } from '@kubelab/api/pods';
 import { advise, change } from './changes.ts';
 import { hasEnforcerNote } from './cni-plugin.ts';
 import {
@@ -125,7 +126,9 @@ export const ingressRules: Rules<Ingress, Related> = {
         [eventText(warning)],
         'Change or remove the setting that the event names.',
       );
-    const isAtHostPort = !isOwn && portUser !== undefined;
+    // With several other classes, the pod may belong to the controller of any of them.
+    const hasOneRival = facts.classes?.filter((one) => !isOwnClass(one)).length === 1;
+    const isAtHostPort = !isOwn && hasOneRival && portUser !== undefined && isPodReady(portUser);
     if (!hasAddress(ingress) && !isAtHostPort)
       return because(
         'controller',
@@ -145,11 +148,6 @@ export const ingressRules: Rules<Ingress, Related> = {
       );
     const examined =
       'its class, address, events, backend Services and their NetworkPolicies, and its certificates; no request was sent';
-    if (isAtHostPort)
-      return unknown(
-        `${title(facts)} has no address, which is usual for a controller that uses host ports.`,
-        examined,
-      );
     if (hasEnforcerNote(policy)) return unknown(policy.summary, examined);
     if (policy !== undefined)
       return unknown(
@@ -160,6 +158,11 @@ export const ingressRules: Rules<Ingress, Related> = {
       return unknown(`${title(facts)} has no backend to examine.`, examined);
     if (backendsOf(ingress).some(({ resource }) => resource !== undefined))
       return unknown(`${title(facts)} has a resource backend, which was not examined.`, examined);
+    if (isAtHostPort)
+      return unknown(
+        `${title(facts)} has no address. That is usual if its controller is pod ${nameOf(portUser)}, which uses a host port.`,
+        examined,
+      );
     return healthy(`${title(facts)} is healthy: it has an address, and its backends are ready.`, examined);
   },
 };
