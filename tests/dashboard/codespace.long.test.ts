@@ -56,6 +56,17 @@ suite('behind an HTTPS proxy like that of Codespaces', {
       });
     }
 
+    test('the demo starts even if the browser cancels one of its writes', async () => {
+      await using page = await visit(url, 'https');
+      let attempts = 0;
+      await page.route(/\/deployments\/front\?fieldManager=/, (route) =>
+        attempts++ === 0 ? route.abort() : route.continue(),
+      );
+      await page.getByRole('button', { name: 'Start the demo' }).click();
+      await page.getByText('The demo is running.').waitFor();
+      assert.equal(attempts, 2);
+    });
+
     test('DASH-2 a page of another Codespace can neither write nor connect, although it has the cookie', async () => {
       await using page = await visit(url, 'https');
       const { host } = new URL(url);

@@ -3,7 +3,7 @@ import type { Answer, Ask, Source, Stream, StreamHandlers } from './source.ts';
 
 const CONNECTION_LOST = 'The connection to the dashboard was lost.';
 const RETRY_MS = [250, 500, 1000, 2000];
-const READ_ATTEMPTS_MAX = 3;
+const ATTEMPTS_MAX = 3;
 
 /** The UI's only WebSocket. It connects when the first stream needs it, and reconnects when the connection was lost. */
 class Channel {
@@ -87,15 +87,15 @@ async function askOnce(path: string, { method = 'GET', body, type, accept, signa
 /** A running lab, reached through the dashboard's server. */
 export const liveSource: Source = {
   isReadOnly: false,
-  // Sends a request. Failed reads are retried, because Chromium cancels all requests when the machine's IP addresses change, which can
-  // happen when a node starts.
+  // Sends a request. Reads and idempotent writes are retried, because Chromium cancels requests when the
+  // machine's IP addresses change, which can happen when a node starts.
   async ask(path, ask) {
     for (let attempt = 1; ; attempt++) {
       try {
         return await askOnce(path, ask);
       } catch (error) {
-        const isRead = (ask.method ?? 'GET') === 'GET';
-        if (!isRead || ask.signal?.aborted === true || attempt === READ_ATTEMPTS_MAX) throw error;
+        const canRetry = (ask.method ?? 'GET') === 'GET' || ask.isIdempotent === true;
+        if (!canRetry || ask.signal?.aborted === true || attempt === ATTEMPTS_MAX) throw error;
         await new Promise((resolve) => setTimeout(resolve, RETRY_MS[0]));
       }
     }

@@ -18,6 +18,8 @@ export interface Ask {
   /** Content type of the body; default: JSON. */
   readonly type?: string;
   readonly accept?: string;
+  /** Marks a write that can safely be sent again if its response is lost. */
+  readonly isIdempotent?: boolean;
   readonly signal?: AbortSignal;
 }
 

@@ -80,6 +80,7 @@ async function applyDemo(): Promise<void> {
       method: 'PATCH',
       type: 'application/apply-patch+yaml',
       body: object,
+      isIdempotent: true,
     });
   }
 }
