@@ -57,6 +57,19 @@ test('after an etcd restore, the server serves the restored state and expires wa
   assert.equal((await api.ask(`GET ${CM}/two`)).code, 200);
 });
 
+test('REG-1 right after an etcd restore, a write is not rejected because of a lost version in the cache', async (t) => {
+  const api = await start(t);
+  const patch = (body: object) => api.ask(`PATCH ${CM}/one`, { body, type: 'application/merge-patch+json' });
+  const { resourceVersion } = (await api.make(CM, { metadata: { name: 'one' } })).metadata;
+  const snapshot = api.store.revision;
+  for (const lost of ['first', 'second']) await patch({ data: { lost } });
+  await api.server.objects.upToDate();
+
+  api.store.restore(snapshot);
+  const { code, json } = await patch({ metadata: { resourceVersion }, data: { was: 'restored' } });
+  assert.deepEqual([code, json.data], [200, { was: 'restored' }]);
+});
+
 test("when etcd's data is swapped for an empty directory and back, the server serves all of it again", async (t) => {
   const api = await start(t);
   const { cache } = api.server.objects;

@@ -342,7 +342,7 @@ export class Objects {
     try {
       return await decide(current && (await inRequestedVersion(resource, current)));
     } catch (error) {
-      if (isFresh || error instanceof StoreError || isSettled(error)) throw error;
+      if (isFresh || error instanceof StoreError) throw error;
       // REG-1: the error may be caused by a stale cached object. The caller checks again against etcd.
       return new TentativeRejection(error);
     }
@@ -430,7 +430,7 @@ export class Objects {
  */
 function entryOf(key: string, stored: KeyValue, type: WatchEventType): CacheEntry {
   const kv = inOwnForm(stored);
-  if (kv.unreadable !== undefined) throw settled(errors.internalError(kv.unreadable));
+  if (kv.unreadable !== undefined) throw errors.internalError(kv.unreadable);
 
   const entry = CacheEntry.fromStored(key, kv.modRevision, kv.value, type);
   if (kv.isOutdated === true) OUTDATED.add(entry);
@@ -470,21 +470,6 @@ class TentativeRejection {
   constructor(error: unknown) {
     this.error = error;
   }
-}
-
-const SETTLED = new WeakSet<object>();
-
-/**
- * Marks an error as final: retrying with a newer version of the object would not help. `update` throws such
- * an error without rereading the object from etcd (REG-1).
- */
-export function settled<E extends Error>(error: E): E {
-  SETTLED.add(error);
-  return error;
-}
-
-function isSettled(error: unknown): boolean {
-  return typeof error === 'object' && error !== null && SETTLED.has(error);
 }
 
 export function nameOf(key: string): string {

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api/server';
 import { rfc3339 } from '@kubelab/component-base';
 import { CacheEntry, encodeForStore } from '../cache/entry.ts';
-import { type Change, isOutdated, type RelatedKeys, settled, withAmendments } from '../objects/objects.ts';
+import { type Change, isOutdated, type RelatedKeys, withAmendments } from '../objects/objects.ts';
 import type { Outcome } from '../request/messages.ts';
 import { withAllocation } from './allocator.ts';
 import { isDryRun } from './body.ts';
@@ -166,12 +166,8 @@ function releaseOf(call: Call, registry: Registry, object: KubeObject): RelatedK
 function checkPreconditions(call: Call, object: KubeObject, current: CacheEntry): void {
   const { resource, info } = call;
   const { resourceVersion, uid } = object.metadata;
-  if (resourceVersion && resourceVersion !== String(current.revision)) {
-    const refusal = errors.conflict(resource, info.name);
-    // Resource versions only increase. If the request's version is older than the cached one, rereading from etcd cannot resolve the
-    // conflict.
-    throw Number(resourceVersion) < current.revision ? settled(refusal) : refusal;
-  }
+  if (resourceVersion && resourceVersion !== String(current.revision))
+    throw errors.conflict(resource, info.name);
   // A different uid means that the name now belongs to another object. In a patch, upstream reports that as a change of the field.
   // kubelab's own components get a Conflict in both cases.
   if (uid && uid !== current.object.metadata.uid) {
