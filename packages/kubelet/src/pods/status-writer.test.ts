@@ -59,6 +59,21 @@ test('retries stop when the pod is deleted', async () => {
   await writer.flush(pod.metadata.uid);
 });
 
+test('if a mirror pod is replaced during a write, the status is written to the new mirror pod', async () => {
+  const { clock, client, pod, status } = setUp();
+  let mirror = pod;
+  const writer = new StatusWriter({ client, clock, log: silentLogger, metrics: new Metrics() }, () => mirror);
+  client.removeNow(Pod, 'default/p');
+  writer.set(pod, { phase: 'Running' });
+
+  client.seed(Pod, { metadata: { name: 'p', namespace: 'default' }, spec: { containers: [] } });
+  mirror = client.find(Pod, 'default/p') ?? assert.fail();
+  writer.rewrite(pod.metadata.uid);
+  writer.set(pod, { phase: 'Running' });
+  await writer.flush(pod.metadata.uid);
+  assert.equal(status()?.phase, 'Running');
+});
+
 test('STATUS-4 the kubelet restores an overwritten Ready condition exactly once, even if its cache is stale', async () => {
   const { client, pod, writer, status } = setUp();
   const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };

@@ -118,7 +118,11 @@ export class StatusWriter {
         entry.accepted = await this.#replace(newer(target, entry.accepted), status);
         entry.written = text;
       } catch (error) {
-        if (isStatus(error, 'NotFound', 'Conflict')) return; // the pod was deleted, or replaced by one of the same name
+        if (isStatus(error, 'NotFound', 'Conflict')) {
+          // The pod was deleted, or replaced by one of the same name. A static pod may have a new mirror pod.
+          if (this.#target(entry.pod)?.metadata.uid === target.metadata.uid) return;
+          continue;
+        }
         logFailure(this.#deps.log, 'failed to update the pod status', error, {
           pod: entry.pod.metadata.name,
         });
