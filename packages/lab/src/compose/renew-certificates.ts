@@ -26,6 +26,7 @@ export async function renewCertificates(
 
   if (running.size > 0) await docker('stop', ...running);
   await ensureLabPki(folder, plan, clock.now());
-  if (running.size > 0) await docker('start', ...running);
+  // Docker starts containers one by one. On a busy machine, a single command for all of them can time out.
+  for (const id of running) await docker('start', id);
   log.info('certificates renewed', { restartedContainers: running.size });
 }
