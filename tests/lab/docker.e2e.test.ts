@@ -297,15 +297,22 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
       namesIn(await recordLab(lab), '/api/v1/namespaces/default/pods').length >= 4,
       'a stopped lab is recorded',
     );
-    // Start two containers that take the network's first addresses while the lab is down.
+    // While the lab is down, start containers until one of them has taken a node's address.
     const [image = ''] = await lines('images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab');
     const squat = ['--detach', '--rm', '--network', `kubelab-${lab.name}`, '--entrypoint', 'sleep', image];
-    const squatters = [await docker('run', ...squat, '600'), await docker('run', ...squat, '600')];
+    const format = '--format={{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}';
+    const squatters: string[] = [];
+    for (let address = ''; !before.includes(address); ) {
+      assert.ok(squatters.length < 30, `no container got one of the addresses ${before.join(', ')}`);
+      const id = (await docker('run', ...squat, '600')).trim();
+      squatters.push(id);
+      address = (await docker('inspect', format, id)).trim();
+    }
     const startMs = performance.now();
     await lab.ok(['start'], { timeoutMs: 240_000 });
     const after = await readyPods(4);
     seconds(t, 'whole lab back', startMs);
-    await docker('rm', '--force', ...squatters.map((id) => id.trim()));
+    await docker('rm', '--force', ...squatters);
     await checkGracefulStop();
     assert.ok(
       !(await addresses()).every((address, i) => address === before[i]),
