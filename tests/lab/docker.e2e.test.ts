@@ -285,6 +285,12 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
         assert.equal(await hasRules(), cable === 'cut', `${cable} after ${fault}`);
       }
     }
+
+    // Until its kubelet is back, the node can still show Ready, and then evict the pods of the next test.
+    const backMs = Date.now();
+    const renewTime = ['get', 'lease', '-n', 'kube-node-lease', 'node-2', '-o', 'jsonpath={.spec.renewTime}'];
+    const isRenewed = async () => Date.parse(await lab.kubectlOk(renewTime)) > backMs;
+    await eventually('node-2 renews its Lease', isRenewed, 60_000);
     await eventually('node-2 is Ready', () => nodeReady('node-2'), 60_000);
   });
 
