@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ControllerRevision, type NewObject, PersistentVolumeClaim, Pod, StatefulSet } from '@kubelab/api';
+import {
+  ControllerRevision,
+  errors,
+  type NewObject,
+  PersistentVolumeClaim,
+  Pod,
+  StatefulSet,
+} from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
 import { type Harness, makeReady, podSpec, startHarness } from '../testing/harness.ts';
 import { statefulSetController } from './controller.ts';
@@ -108,6 +115,28 @@ test("SS-1 a recreated StatefulSet creates db-0 as soon as the previous Stateful
   t.after(harness.stop);
   harness.client.removeNow(Pod, 'default/db-0');
   await harness.quiet();
+  assert.deepEqual(names(harness), ['db-0']);
+});
+
+test('a pod that is deleted before the cache shows it is created again', async (t) => {
+  // The pod exists only while the watch is broken, so the controller gets no event for it.
+  let isNameTaken = true;
+  const harness = await startHarness((deps) => [statefulSetController(deps)], {
+    prepare(client) {
+      client.seed(StatefulSet, db());
+      client.intercept(({ verb, resource }) =>
+        isNameTaken && verb === 'create' && resource === 'pods'
+          ? errors.alreadyExists(Pod, 'db-0')
+          : undefined,
+      );
+    },
+  });
+  t.after(harness.stop);
+  await harness.pass(60_000);
+  assert.deepEqual(names(harness), []);
+
+  isNameTaken = false;
+  await harness.pass(60_000);
   assert.deepEqual(names(harness), ['db-0']);
 });
 

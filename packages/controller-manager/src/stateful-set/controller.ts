@@ -39,6 +39,11 @@ import {
 import { ordinals, planStatefulSet, type StatefulPlan, statefulStatus } from './plan.ts';
 
 const WORKERS = 5;
+/**
+ * How long after creating a pod the StatefulSet is checked again. If the pod is deleted while the watch is
+ * broken, the cache never shows it, and no event would queue the StatefulSet.
+ */
+const RECHECK_MS = 60_000;
 
 export function statefulSetController(deps: ControllerDeps): ControllerSpec {
   const { client, informers, events, clock } = deps;
@@ -98,6 +103,8 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
       own,
       (each) => hasPods(each) || Object.values(names).includes(each.metadata.name),
     );
+
+    if (plan.create.length > 0) return { requeueAfterMs: Math.min(nextCheckMs ?? Infinity, RECHECK_MS) };
     return nextCheckMs === undefined ? done : { requeueAfterMs: nextCheckMs };
   }
 
