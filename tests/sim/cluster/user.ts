@@ -263,13 +263,16 @@ export class User {
     return this.#delete('delete a dead node', Node, node, { preconditions: { uid: node.metadata.uid } });
   }
 
-  /** Creates an urgent pod that needs a whole node. If a node is already full, the pod asks for that one. */
-  #preempt(): Promise<boolean> {
-    const full = this.#state
-      .all(Pod)
-      .find(({ spec }) => spec.nodeName && spec.containers[0]?.resources?.requests);
+  /** Creates an urgent pod that needs a whole node, and asks for a full one. If none is full, fills one first. */
+  async #preempt(): Promise<boolean> {
+    const findFull = () =>
+      this.#state.all(Pod).find(({ spec }) => spec.nodeName && spec.containers[0]?.resources?.requests);
+    if (findFull() === undefined && (await this.createPod('filler', {}, WHOLE_NODE)))
+      await this.#world.sleep(200);
+
+    const full = findFull();
     const nodeSelector = full && { 'kubernetes.io/hostname': full.spec.nodeName };
-    return this.createPod(URGENT, { priorityClassName: URGENT, nodeSelector }, WHOLE_NODE);
+    return await this.createPod(URGENT, { priorityClassName: URGENT, nodeSelector }, WHOLE_NODE);
   }
 
   /** Changes an object behind the back of the controller that owns it. The controller must repair the damage. */
