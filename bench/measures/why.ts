@@ -1,5 +1,6 @@
 import type { Deployment } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
+import { expectWarnings } from '../../tests/support/logged-errors.ts';
 import type { Measure } from '../core/measure.ts';
 import { median } from '../core/stats.ts';
 import { inBatches } from '../support/batches.ts';
@@ -21,6 +22,9 @@ export const why: Measure = {
   name: 'why',
   summary: 'a scan of a cluster with 1,000 and 10,000 pods (scale with --pods)',
   async run(context) {
+    // The kubelets keep retrying the pods whose Secret is missing.
+    expectWarnings(/"namespace":"team-\d+".*CreateContainerConfigError/);
+
     const tenth = Math.ceil((context.pods ?? PODS) / REPLICAS / 10);
     const nodes = Math.ceil((10 * tenth * REPLICAS) / PODS_PER_NODE);
     const flags = [`--nodes=${nodes}`, '--etcd=1', '--apiservers=1', '--timings=kubernetes'];
