@@ -4,7 +4,7 @@
  * starts as one of version 0.5.0.
  */
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { labPkiPlan } from '@kubelab/lab/folder';
@@ -15,7 +15,7 @@ import { reserveEngine, startEngine } from '../support/engine.ts';
 import { execute, must, ROOT, TestLab } from '../support/lab.ts';
 import { findBusybox, writeTestImage } from '../support/test-image.ts';
 import { commitMissing, extractCommit, WITHOUT_KEPT_FOLDERS } from './check-out.ts';
-import { fillNode, toolsOf } from './node-files.ts';
+import { fillNode, pathWithFault, toolsOf } from './node-files.ts';
 
 const SLOW = { timeoutMs: 1_200_000 };
 const busybox = findBusybox();
@@ -47,12 +47,8 @@ suite("a node's files with the docker driver", { skip, timeout: 3_600_000 }, () 
    * pattern.
    */
   async function withFault(words: readonly string[], pattern: string, action: string) {
-    const folder = join(lab.home, '.programs');
-    const real = must('find docker', await execute('sh', ['-c', 'command -v docker'])).trim();
-    const script = `#!/bin/sh\ndocker=${real}\ncase "$*" in ${pattern}) ${action}; exit;; esac\nexec "$docker" "$@"\n`;
-    await mkdir(folder, { recursive: true });
-    await writeFile(join(folder, 'docker'), script, { mode: 0o755 });
-    return lab.kubelab(words, { ...SLOW, env: { PATH: `${folder}:${process.env.PATH}` } });
+    const PATH = await pathWithFault(join(lab.home, '.programs'), pattern, action);
+    return lab.kubelab(words, { ...SLOW, env: { PATH } });
   }
 
   async function killAt(words: readonly string[], pattern: string, action: string): Promise<void> {
@@ -102,6 +98,7 @@ suite("a node's files with the docker driver", { skip, timeout: 3_600_000 }, () 
     const id = await idOfNode();
     await killAt(['start'], `create*${node}_new*`, KILL_AFTER);
     await killAt(['start'], 'cp*', `head -c 30000 | "$docker" "$@"; ${KILL}`);
+    await killAt(['start'], 'exec*-xpf*', `head -c 30000 | "$docker" "$@"; ${KILL}`);
     await killAt(['start'], `rename*${node}_old`, KILL);
     await killAt(['start'], `rename*${node}_old`, KILL_AFTER);
     assert.equal((await lab.status()).members.find(({ name }) => name === 'node-1')?.state, 'down');

@@ -3,8 +3,10 @@
  * changed.
  */
 import assert from 'node:assert/strict';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { eventually } from '@kubelab/component-base/testing';
-import type { TestLab } from '../support/lab.ts';
+import { execute, must, type TestLab } from '../support/lab.ts';
 import { claimSpec, object, podSpec } from '../why/objects.ts';
 
 /** Both functions throw on failure, and return the standard output. */
@@ -18,6 +20,18 @@ export function toolsOf(lab: TestLab): LabTools {
     kubelab: (words) => lab.ok(words),
     kubectl: (words, input = '') => lab.kubectlOk(words, { input }),
   };
+}
+
+/**
+ * Writes a `docker` wrapper that runs the shell code `action` instead of the commands that match the pattern.
+ * Returns a `PATH` that finds it.
+ */
+export async function pathWithFault(folder: string, pattern: string, action: string): Promise<string> {
+  const real = must('find docker', await execute('sh', ['-c', 'command -v docker'])).trim();
+  const script = `#!/bin/sh\ndocker=${real}\ncase "$*" in ${pattern}) ${action}; exit;; esac\nexec "$docker" "$@"\n`;
+  await mkdir(folder, { recursive: true });
+  await writeFile(join(folder, 'docker'), script, { mode: 0o755 });
+  return `${folder}:${process.env.PATH}`;
 }
 
 /** Every lab keeps these folders. */

@@ -36,14 +36,16 @@ export interface TestImageOptions {
   readonly name?: string;
   /** Random bytes that make the image bigger. */
   readonly fillBytes?: number;
+  /** The relative paths of more files, each of which contains its path. */
+  readonly files?: readonly string[];
 }
 
 export async function writeTestImage(
   path: string,
   busybox: string,
-  { name = TEST_IMAGE, fillBytes = 0 }: TestImageOptions = {},
+  { name = TEST_IMAGE, fillBytes = 0, files = [] }: TestImageOptions = {},
 ): Promise<void> {
-  const layer = await layerOf(busybox, fillBytes);
+  const layer = await layerOf(busybox, fillBytes, files);
   const config = configOf(layer);
   const configName = `${sha256(config)}.json`;
   const archive = pack();
@@ -104,7 +106,7 @@ export function configOf(layer: Buffer): string {
   });
 }
 
-export function layerOf(busybox: string, fillBytes: number): Promise<Buffer> {
+export function layerOf(busybox: string, fillBytes: number, files: readonly string[] = []): Promise<Buffer> {
   const layer = pack();
   for (const folder of ['bin', 'www', 'www/cgi-bin', 'tmp', 'etc', 'root'])
     layer.entry({ name: `${folder}/`, type: 'directory', mode: 0o755 });
@@ -117,6 +119,7 @@ export function layerOf(busybox: string, fillBytes: number): Promise<Buffer> {
   layer.entry({ name: 'www/cgi-bin/who', mode: 0o755 }, WHO);
   layer.entry({ name: 'etc/passwd' }, 'root:x:0:0:root:/root:/bin/sh\nada:x:4321:4321::/tmp:/bin/sh\n');
   layer.entry({ name: 'etc/group' }, 'staff:x:5000:ada\n');
+  for (const name of files) layer.entry({ name }, `${name}\n`);
   if (fillBytes > 0) layer.entry({ name: 'fill' }, randomBytes(fillBytes));
   layer.finalize();
   return buffer(layer);

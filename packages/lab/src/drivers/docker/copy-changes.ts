@@ -1,15 +1,19 @@
 /**
  * Copies the files that were written to a container's own file system into the container that replaces it.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { posix } from 'node:path';
-import { text } from 'node:stream/consumers';
-import { pipeline } from 'node:stream/promises';
 import { isWithin } from '../../core/mounts.ts';
 import { failingWith, run } from '../../run.ts';
-import { docker, NO_SUCH_OBJECT } from './engine.ts';
-import { filterTar, type TarEntry } from './filter-tar.ts';
+import {
+  type Container,
+  copyEntries,
+  type Files,
+  listFiles,
+  mountOf,
+  openVolumes,
+  rootOf,
+} from './container-files.ts';
+import { NO_SUCH_OBJECT } from './engine.ts';
+import { pathOf, type TarEntry, type TarFile } from './filter-tar.ts';
 
 /** The compile caches belong to the old image's code, and `/run` is a tmpfs. */
 const NEVER_COPIED = ['/kubelab/.cache', '/opt/kubelab/.cache', '/run'];
@@ -27,66 +31,109 @@ const FINGERPRINTS = `const of = (path) => {
 };
 console.log(JSON.stringify(JSON.parse(fs.readFileSync(0)).map(of)))`;
 
-interface Inspected {
-  readonly image: string;
-  readonly mounts: readonly { readonly Type: string; readonly Destination: string }[];
+/** Reads a list of paths, and removes those that exist. The find of BusyBox has no `-delete`. */
+const REMOVE = `xargs -0 sh -ec 'for each; do
+  [ -e "$each" ] || [ -L "$each" ] || continue
+  find "$each" -xdev -depth -type d -exec rmdir {} ";" -o -exec rm -f {} ";"
+done' -`;
+
+/**
+ * Copies added and modified files with their owners, modes and links, and checks that they have arrived.
+ * Neither container may be running, and `from` is not changed. Returns the modified programs that were left
+ * out, because the new image has another version of them.
+ */
+export async function copyChanges(from: Container, to: Container): Promise<string[]> {
+  const changes = (await changesOf(from)).filter(
+    ({ path }) => mountOf(from, path) === undefined && !NEVER_COPIED.some((each) => isWithin(path, each)),
+  );
+  const changed = changes.filter(({ kind }) => kind !== 'D').map(({ path }) => path);
+  const programs = changed.filter((path) => PROGRAM_PATH.test(path));
+  const updated = await updatedPaths(from.image, to.image, programs);
+  const wanted = new Set(changed.filter((path) => !updated.has(path)).map(comparable));
+
+  const isCopied = ({ path, isFolder }: TarEntry) => {
+    if (!wanted.has(comparable(path))) return false;
+    const mount = mountOf(to, path);
+    if (mount?.Type !== 'bind') return true;
+    if (isFolder) return false;
+    throw new Error(
+      `the new mount at ${mount.Destination} would hide ${path}: move the file or change the mount`,
+    );
+  };
+  const canLink = ({ path, linkedKey }: TarEntry) =>
+    linkedKey === undefined ||
+    (wanted.has(comparable(pathOf(linkedKey))) && mountOf(to, pathOf(linkedKey)) === mountOf(to, path));
+  const isInRoot = ({ path }: { readonly path: string }) => mountOf(to, path) === undefined;
+
+  const files = await copyEntries(
+    rootOf(from),
+    rootOf(to),
+    (entry) => isCopied(entry) && isInRoot(entry) && canLink(entry),
+  );
+  const copied = [...files.values()].filter(isCopied);
+  await finishCopy(rootOf(from), rootOf(to), copied.filter(isInRoot), canLink);
+
+  const moved = copied.filter((file) => !isInRoot(file));
+  if (moved.length > 0) {
+    const mounts = to.mounts.filter((mount) => moved.some(({ path }) => mountOf(to, path) === mount));
+    await using volumes = await openVolumes(to, mounts);
+    // The engine has filled the volumes from the image, and tar does not replace a folder with a file.
+    const replaced = [
+      ...changes.filter(({ kind }) => kind === 'D'),
+      ...moved.filter((file) => !file.isFolder),
+    ];
+    const paths = replaced
+      .map(({ path }) => path)
+      .filter((path) => mounts.some((each) => each === mountOf(to, path)));
+    await volumes.run(REMOVE, paths.join('\0'));
+
+    await copyEntries(
+      rootOf(from),
+      volumes,
+      (entry) => isCopied(entry) && !isInRoot(entry) && canLink(entry),
+    );
+    await finishCopy(rootOf(from), volumes, moved, canLink);
+  }
+
+  return [...files.values()]
+    .filter((file) => updated.has(file.path) && !file.isFolder)
+    .map(({ path }) => path);
 }
 
 /**
- * Copies added and modified files with their owners, modes and links. Neither container may be running, and
- * `from` is not changed. Returns the modified programs that were left out, because the new image has another
- * version of them.
+ * Copies the hard links whose other name is on another volume or was not copied, as separate files. Then
+ * throws unless `to` has all of the expected files.
  */
-export async function copyChanges(from: string, to: string): Promise<string[]> {
-  const [old, next] = await Promise.all([inspect(from), inspect(to)]);
-  const skipped = [...NEVER_COPIED, ...old.mounts.map(({ Destination }) => Destination)];
-  const changed = (await changedPaths(from)).filter((path) => !skipped.some((each) => isWithin(path, each)));
+async function finishCopy(
+  from: Files,
+  to: Files,
+  expected: readonly TarFile[],
+  canLink: (entry: TarEntry) => boolean,
+): Promise<void> {
+  // An archive has each file's content once, so every pass makes one copy of it.
+  for (let left = expected.filter((file) => !canLink(file)); left.length > 0; ) {
+    const names = new Map(left.map(({ key, linkedKey }) => [linkedKey, key]));
+    await copyEntries(from, to, ({ key }) => names.get(key) ?? false);
+    left = left.filter(({ key, linkedKey }) => names.get(linkedKey) !== key);
+  }
 
-  const programs = changed.filter((path) => PROGRAM_PATH.test(path));
-  const updated = await updatedPaths(old.image, next.image, programs);
-  const wanted = new Set(changed.filter((path) => !updated.has(path)).map(comparable));
-
-  const mounts = next.mounts.toSorted((a, b) => b.Destination.length - a.Destination.length);
-  const mountOf = (path: string) => mounts.find(({ Destination }) => isWithin(path, Destination));
-  const leftOut: string[] = [];
-  const unlinked: string[] = [];
-  await copyEntries(['export', from], `${to}:/`, ({ path, isFolder, linkedPath }) => {
-    if (updated.has(path) && !isFolder) leftOut.push(path);
-    if (!wanted.has(comparable(path))) return false;
-
-    // The engine would write through a bind mount, into a folder of the host.
-    const mount = mountOf(path);
-    if (mount?.Type === 'bind') {
-      if (isFolder) return false;
-      throw new Error(
-        `the new mount at ${mount.Destination} would hide ${path}: move the file or change the mount`,
-      );
-    }
-
-    if (linkedPath === undefined) return true;
-    const canLink = wanted.has(comparable(linkedPath)) && mountOf(linkedPath) === mount;
-    if (!canLink) unlinked.push(path);
-    return canLink;
-  });
-
-  // A hard link becomes a copy if its other name is on another volume, or was not copied.
-  for (const path of unlinked)
-    await copyEntries(['cp', `${from}:${path}`, '-'], `${to}:${posix.dirname(path)}`, () => true);
-  return leftOut;
+  if (expected.length === 0) return;
+  const found = await listFiles(to);
+  const wrong = expected.find(({ key, fingerprint }) => found.get(key)?.fingerprint !== fingerprint);
+  if (wrong !== undefined)
+    throw new Error(
+      `the copy of ${wrong.path} ${found.has(wrong.key) ? 'differs from the original' : 'is missing'}`,
+    );
 }
 
-async function inspect(container: string): Promise<Inspected> {
-  const format = '{"image":{{json .Image}},"mounts":{{json .Mounts}}}';
-  return JSON.parse(await docker('container', 'inspect', '--format', format, container)) as Inspected;
-}
-
-async function changedPaths(container: string): Promise<string[]> {
+/** Returns the paths that were added (A), changed (C) or deleted (D) in the container's own file system. */
+async function changesOf({ name }: Container): Promise<{ kind: string; path: string }[]> {
   // This calls `run` directly, because on a busy machine `docker diff` can exceed the timeout of the
   // `docker()` helper.
-  const listing = await run(['docker', 'diff', container]);
+  const listing = await run(['docker', 'diff', name]);
   // A file name may contain a line break.
-  const changes = listing.replace(/\n$/, '').split(/\n(?=[ACD] \/)/);
-  return changes.filter((change) => /^[AC]/.test(change)).map((change) => change.slice(2));
+  const lines = listing.replace(/\n$/, '').split(/\n(?=[ACD] \/)/);
+  return lines.filter(Boolean).map((line) => ({ kind: line.charAt(0), path: line.slice(2) }));
 }
 
 /** Go and Node.js differ in how many replacement characters they produce for bytes that are not UTF-8. */
@@ -112,30 +159,4 @@ async function updatedPaths(old: string, next: string, paths: readonly string[])
     fingerprints(next),
   ]);
   return new Set(paths.filter((_, index) => after[index] !== null && after[index] !== before?.[index]));
-}
-
-/** Streams entries of the archive that `docker <read>` prints, so that none is unpacked on the host. */
-async function copyEntries(
-  read: readonly string[],
-  target: string,
-  isWanted: (entry: TarEntry) => boolean,
-): Promise<void> {
-  const reader = spawn('docker', read, { stdio: ['ignore', 'pipe', 'pipe'] });
-  const writer = spawn('docker', ['cp', '-', target], { stdio: ['pipe', 'ignore', 'pipe'] });
-  const failures = [writer, reader].map(async (child) => {
-    const [message] = await Promise.all([text(child.stderr), once(child, 'close')]);
-    if (child.exitCode === 0 || child.killed) return undefined;
-    return new Error(message.trim() || `docker ${child.spawnargs[1]} was interrupted`);
-  });
-
-  let broken: Error | undefined;
-  await pipeline(filterTar(reader.stdout, isWanted), writer.stdin).catch((error: Error) => {
-    broken = error;
-    if (!reader.stdout.readableEnded) reader.kill('SIGKILL');
-    reader.stdout.destroy();
-  });
-
-  // The engine's message says more than the broken pipe that follows from it.
-  const failure = (await Promise.all(failures)).find(Boolean) ?? broken;
-  if (failure !== undefined) throw failure;
 }

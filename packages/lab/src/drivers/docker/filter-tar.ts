@@ -2,6 +2,8 @@
  * Selects entries of a tar stream. It passes their bytes through, because tar-stream would alter names and
  * attributes that are not UTF-8.
  */
+import { crc32 } from 'node:zlib';
+
 const BLOCK_BYTES = 512;
 const HARD_LINK_TYPE = '1';
 const FOLDER_TYPE = '5';
@@ -14,15 +16,29 @@ const EXTENSION_TYPES = ['x', 'L', 'K'];
 export interface TarEntry {
   /** The absolute path, without a trailing slash. */
   readonly path: string;
+  /** The path with one character for each byte, which also tells apart names that are not UTF-8. */
+  readonly key: string;
   readonly isFolder: boolean;
-  /** For a hard link, the path of the earlier entry that has the content. */
-  readonly linkedPath: string | undefined;
+  /** For a hard link, the key of the earlier entry that has the content. */
+  readonly linkedKey: string | undefined;
 }
 
-/** Yields an archive of the entries that `isWanted` selects. Throws if the input is incomplete. */
+export interface TarFile extends TarEntry {
+  /** Covers the type, owner, mode and content. */
+  readonly fingerprint: string;
+}
+
+/** Returns whether to keep an entry, or the key of the path under which to keep it. */
+export type Selector = (entry: TarEntry) => boolean | string;
+
+/**
+ * Yields an archive of the selected entries, and adds every entry to `files` by its key. Throws if the input
+ * is incomplete.
+ */
 export async function* filterTar(
   archive: AsyncIterable<Buffer>,
-  isWanted: (entry: TarEntry) => boolean,
+  select: Selector,
+  files = new Map<string, TarFile>(),
 ): AsyncGenerator<Buffer> {
   const input = new ByteReader(archive);
   let records: Buffer[] = [];
@@ -30,7 +46,7 @@ export async function* filterTar(
 
   for (let header = await input.read(BLOCK_BYTES); header[0] !== 0; header = await input.read(BLOCK_BYTES)) {
     const type = textAt(header, 156, 1);
-    const ownSize = sizeIn(header);
+    const ownSize = numberAt(header, 124, 12);
     records.push(header);
     if (EXTENSION_TYPES.includes(type)) {
       const body = await input.read(padded(ownSize));
@@ -40,21 +56,36 @@ export async function* filterTar(
       continue;
     }
 
-    const name = extended.get('path') ?? `${textAt(header, 345, 155)}/${textAt(header, 0, 100)}`;
+    const key = absolute(extended.get('path') ?? `${textAt(header, 345, 155)}/${textAt(header, 0, 100)}`);
     const link = extended.get('linkpath') ?? textAt(header, 157, 100);
-    const isKept = isWanted({
-      path: absolute(name),
-      isFolder: type === FOLDER_TYPE,
-      linkedPath: type === HARD_LINK_TYPE ? absolute(link) : undefined,
-    });
-    if (isKept) yield* records;
-    for await (const part of input.parts(padded(Number(extended.get('size') ?? ownSize))))
-      if (isKept) yield part;
+    const linkedKey = type === HARD_LINK_TYPE ? absolute(link) : undefined;
+    const entry = { path: pathOf(key), key, isFolder: type === FOLDER_TYPE, linkedKey };
+    const choice = select(entry);
+    if (choice === true) yield* records;
+    else if (choice !== false) yield* withPaxFields(header, extended.set('path', choice.slice(1)));
+
+    const size = Number(extended.get('size') ?? ownSize);
+    let checksum = 0;
+    for await (const part of input.parts(padded(size))) {
+      checksum = crc32(part, checksum);
+      if (choice !== false) yield part;
+    }
+
+    const owner = [
+      extended.get('uid') ?? numberAt(header, 108, 8),
+      extended.get('gid') ?? numberAt(header, 116, 8),
+    ];
+    const own = [type, ...owner, numberAt(header, 100, 8) & 0o7777, size, checksum, link].join(' ');
+    files.set(key, { ...entry, fingerprint: files.get(linkedKey ?? '')?.fingerprint ?? own });
     [records, extended] = [[], new Map()];
   }
 
   await input.drain();
   yield Buffer.alloc(2 * BLOCK_BYTES);
+}
+
+export function pathOf(key: string): string {
+  return Buffer.from(key, 'latin1').toString();
 }
 
 function absolute(name: string): string {
@@ -66,13 +97,30 @@ function padded(bytes: number): number {
 }
 
 function textAt(block: Buffer, start: number, length: number): string {
-  return block.toString('utf8', start, start + length).split('\0', 1)[0] ?? '';
+  return block.toString('latin1', start, start + length).split('\0', 1)[0] ?? '';
 }
 
-/** A size is an octal number, or a binary one if its first bit is set. */
-function sizeIn(header: Buffer): number {
-  if (header[124] === 0x80) return Number(header.readBigUInt64BE(128));
-  return Number.parseInt(textAt(header, 124, 12), 8) || 0;
+/** A number is octal, or binary if its first bit is set. */
+function numberAt(header: Buffer, start: number, length: number): number {
+  if (header[start] === 0x80) return header.readUIntBE(start + length - 6, 6);
+  return Number.parseInt(textAt(header, start, length), 8) || 0;
+}
+
+/** Returns the records of a PAX header with these fields, followed by the entry's own header. */
+function withPaxFields(header: Buffer, fields: ReadonlyMap<string, string>): Buffer[] {
+  const lines = [...fields].map(([key, value]) => {
+    const rest = ` ${key}=${value}\n`;
+    // The length includes its own digits.
+    return `${rest.length + String(rest.length + String(rest.length).length).length}${rest}`;
+  });
+  const body = lines.join('');
+
+  const pax = Buffer.from(header);
+  pax.write(`${body.length.toString(8).padStart(11, '0')}\0`, 124);
+  pax.write('        x', 148);
+  const sum = pax.reduce((total, byte) => total + byte, 0);
+  pax.write(`${sum.toString(8).padStart(6, '0')}\0`, 148);
+  return [pax, Buffer.from(body.padEnd(padded(body.length), '\0'), 'latin1'), header];
 }
 
 /** Parses records of the form "<length> <key>=<value>\n". */
@@ -80,7 +128,7 @@ function paxFields(body: Buffer): Map<string, string> {
   const fields = new Map<string, string>();
   for (let rest = body; rest.length > 0; ) {
     const length = Number.parseInt(rest.toString('latin1', 0, 20), 10);
-    const [, key, value] = /^\d+ ([^=]+)=(.*)\n$/s.exec(rest.toString('utf8', 0, length)) ?? [];
+    const [, key, value] = /^\d+ ([^=]+)=(.*)\n$/s.exec(rest.toString('latin1', 0, length)) ?? [];
     if (key === undefined || value === undefined) throw new Error('the archive has an invalid PAX header');
     fields.set(key, value);
     rest = rest.subarray(length);

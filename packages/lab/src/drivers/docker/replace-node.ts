@@ -1,13 +1,15 @@
 /**
  * Replaces a node's container and keeps its files. The command may be killed at any point.
  * Invariants
- *   REPLACE-1  a container gets the node's name only after it has all of the node's files
+ *   REPLACE-1  a container gets the node's name only after a check that it has all of the node's files
  *   REPLACE-2  the old container is removed only while another one has the node's name
+ *   REPLACE-3  an attempt that is undone leaves no files for the next one
  */
 import { readdir } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { errorMessage, ifMissing } from '@kubelab/component-base/errors';
 import { run } from '../../run.ts';
+import { HELPER_SUFFIX, inspectContainer, isKeptVolume, mountOf } from './container-files.ts';
 import { copyChanges } from './copy-changes.ts';
 import { docker } from './engine.ts';
 
@@ -19,7 +21,7 @@ const OLD_SUFFIX = '_old';
 
 /** Reports whether the container is part of a replacement, and therefore not a member of the lab. */
 export function isTransient(container: string): boolean {
-  return container.endsWith(NEW_SUFFIX) || container.endsWith(OLD_SUFFIX);
+  return [NEW_SUFFIX, OLD_SUFFIX, HELPER_SUFFIX].some((suffix) => container.endsWith(suffix));
 }
 
 /**
@@ -29,8 +31,16 @@ export function isTransient(container: string): boolean {
 export async function replaceNode(name: string, create: (name: string) => Promise<void>): Promise<void> {
   const [next, old] = [name + NEW_SUFFIX, name + OLD_SUFFIX];
   await create(next);
-  const leftOut = await copyChanges(name, next).catch(async (error: unknown) => {
-    await docker('rm', '--force', next);
+  // An earlier attempt may have filled the new volumes with files that have changed since.
+  const newVolumes = await volumesOfAttempt(name, next);
+  if (newVolumes.length > 0) {
+    await discard(next, newVolumes);
+    await create(next);
+  }
+
+  const [from, to] = await Promise.all([inspectContainer(name), inspectContainer(next)]);
+  const leftOut = await copyChanges(from, to).catch(async (error: unknown) => {
+    await discard(next, newVolumes);
     throw new Error(
       `cannot keep the files of ${name}, so its container was not replaced: ${errorMessage(error)}. ` +
         `Fix this and run the command again. To access the files, start the old container with "docker start ${name}"`,
@@ -44,6 +54,7 @@ export async function replaceNode(name: string, create: (name: string) => Promis
     // Without `--force`, this fails if the container has started after all.
     await docker('rm', name);
     await docker('rename', old, name);
+    await removeVolumes(newVolumes);
     throw error;
   });
   await docker('rm', '--volumes', old);
@@ -59,11 +70,44 @@ export async function replaceNode(name: string, create: (name: string) => Promis
  * containers.
  */
 export async function settleReplacements(containers: readonly string[]): Promise<void> {
-  for (const container of containers.filter(isTransient)) {
-    const name = container.slice(0, container.lastIndexOf('_'));
-    if (container.endsWith(OLD_SUFFIX) && !containers.includes(name)) await docker('rename', container, name);
-    else await docker('rm', '--force', '--volumes', container);
+  const withSuffix = (suffix: string) =>
+    containers.filter((each) => each.endsWith(suffix)).map((each) => each.slice(0, -suffix.length));
+  for (const name of withSuffix(HELPER_SUFFIX)) await docker('rm', '--force', name + HELPER_SUFFIX);
+
+  for (const name of withSuffix(OLD_SUFFIX))
+    if (containers.includes(name)) await docker('rm', '--force', '--volumes', name + OLD_SUFFIX);
+    else await docker('rename', name + OLD_SUFFIX, name);
+
+  for (const name of withSuffix(NEW_SUFFIX)) {
+    const hasOld = containers.includes(name) || containers.includes(name + OLD_SUFFIX);
+    await discard(name + NEW_SUFFIX, hasOld ? await volumesOfAttempt(name, name + NEW_SUFFIX) : []);
   }
+}
+
+/**
+ * Returns the volumes of `next` that hold nothing but copies of the files of `name`: it has those folders in
+ * its own file system. A volume that is older than `name` is not among them, because it may hold the only
+ * copy of an earlier container's files.
+ */
+async function volumesOfAttempt(name: string, next: string): Promise<string[]> {
+  const [from, to] = await Promise.all([inspectContainer(name), inspectContainer(next)]);
+  const volumes = to.mounts
+    .filter((mount) => isKeptVolume(mount) && mountOf(from, mount.Destination) === undefined)
+    .map(({ Name }) => Name);
+  if (volumes.length === 0) return [];
+
+  const times = (await docker('volume', 'inspect', '--format={{.CreatedAt}}', ...volumes)).split('\n');
+  // The time of a volume is in whole seconds.
+  return volumes.filter((_, index) => Date.parse(times[index] ?? '') + 1000 > Date.parse(from.created));
+}
+
+async function discard(container: string, volumes: readonly string[]): Promise<void> {
+  await docker('rm', '--force', '--volumes', container);
+  await removeVolumes(volumes);
+}
+
+async function removeVolumes(volumes: readonly string[]): Promise<void> {
+  if (volumes.length > 0) await docker('volume', 'rm', ...volumes);
 }
 
 /**
