@@ -6,7 +6,7 @@ import { importsOf, readSourceFiles } from './tidy/source-files.ts';
 
 /**
  * The file lists each released entry point, followed by indented lines with the names that it exported. It covers
- * 944ecd7, f39ed481, bf6499fe, f6629346, 34f4005c, f77f4db9, c4084168 and 58443899.
+ * 944ecd7, f39ed481, bf6499fe, f6629346, 34f4005c, f77f4db9, c4084168, 58443899 and 8107e705.
  * `scripts/record-exports.ts` adds a release.
  *
  * This test checks the names. `released-signatures/` checks the arguments.

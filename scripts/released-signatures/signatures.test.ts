@@ -9,7 +9,7 @@ import { brokenCalls } from './compare.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 /** The commit of the last release. */
-const RELEASE = '58443899';
+const RELEASE = '8107e705';
 const LIST = 'scripts/released-exports.txt';
 
 const isMissing = spawnSync('git', ['-C', ROOT, 'cat-file', '-e', RELEASE]).status !== 0;
