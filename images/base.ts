@@ -61,12 +61,15 @@ const MACHINE: BaseSources = {
   has: hasNative,
   pull,
   bootstrap: (image) => importBase(image, writeDebianBase),
-  copy: (image) =>
-    importBase(image, async (archive, folder) => {
-      await copyMachineFiles(join(folder, 'root'));
-      await run(['tar', '-C', join(folder, 'root'), '--owner=0', '--group=0', '-cf', archive, '.']);
-    }),
+  copy: importCopiedBase,
 };
+
+export function importCopiedBase(image: string): Promise<void> {
+  return importBase(image, async (archive, folder) => {
+    await copyMachineFiles(join(folder, 'root'));
+    await run(['tar', '-C', join(folder, 'root'), '--owner=0', '--group=0', '-cf', archive, '.']);
+  });
+}
 
 /** Reports whether the engine has the image, and not just a copy for another architecture. */
 async function hasNative(image: string): Promise<boolean> {

@@ -24,8 +24,16 @@ const REQUIRED = [
   'umount',
   'nsenter',
   'unshare',
+  // In BusyBox, these would run its own applets instead of the programs that are copied.
+  'env',
+  'sh',
+  'xargs',
+  // Saves and the replacement of a node need options that the applets lack.
+  'find',
+  'rm',
+  'tar',
 ];
-const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ipvsadm', 'ctr'];
+const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ipvsadm', 'ctr', 'losetup'];
 /** The programs that the terminal and the lesson scripts need. No editor is listed, because BusyBox includes one. */
 const FOR_LESSONS = ['bash', 'curl', 'jq', 'kubectl', 'script', 'setpriv', 'timeout'];
 const LINKS: Readonly<Record<string, string>> = {
@@ -74,9 +82,9 @@ export async function copyMachineFiles(folder: string): Promise<void> {
     if (applet !== 'busybox' && !programs.has(applet) && !(applet in LINKS))
       await symlink('busybox', join(folder, 'bin', applet));
   }
-  if (programs.has('bash')) await symlink('/usr/local/bin/bash', join(folder, 'bin/bash'));
   await mkdir(join(folder, 'usr/bin'), { recursive: true });
-  await symlink('/bin/env', join(folder, 'usr/bin/env'));
+  for (const path of ['bin/sh', 'bin/bash', 'usr/bin/env'])
+    if (programs.has(basename(path))) await symlink(`/usr/local/bin/${basename(path)}`, join(folder, path));
   await writeFile(join(folder, 'etc/passwd'), 'root:x:0:0:root:/root:/bin/sh\n');
   await writeFile(join(folder, 'etc/group'), 'root:x:0:\ndocker:x:999:\n');
   await writeFile(join(folder, 'etc/os-release'), 'ID=kubelab\nNAME=kubelab\nPRETTY_NAME="kubelab node"\n');
