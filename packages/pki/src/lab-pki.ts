@@ -97,8 +97,8 @@ export async function completeLabPki(folder: string, plan: PkiPlan, nowMs: numbe
 }
 
 /**
- * Issues a new certificate in place of each one that lacks an IP address of `plan`, with the same validity period. Changes no other file,
- * so members may be running. Returns true if it replaced any.
+ * Issues a new certificate in place of each one that lacks a name or address of `plan`, with the same validity
+ * period. Changes no other file, so members may be running. Returns true if it replaced any.
  */
 export async function addMissingAddresses(folder: string, plan: PkiPlan): Promise<boolean> {
   const store = new PkiFolder(folder, 0, 'addresses');
@@ -283,11 +283,10 @@ class PkiFolder {
       issueCertificate(authority, request, this.#nowMs),
     );
     const old = this.#mode === 'addresses' ? attempt(() => new X509Certificate(pair.cert)) : undefined;
-    if (
-      old === undefined ||
-      (request.ipAddresses ?? []).every((address) => old.checkIP(address) !== undefined)
-    )
-      return pair;
+    if (old === undefined) return pair;
+    const names = old.subjectAltName?.split(', ') ?? [];
+    const hasAddresses = (request.ipAddresses ?? []).every((address) => old.checkIP(address) !== undefined);
+    if (hasAddresses && (request.dnsNames ?? []).every((name) => names.includes(`DNS:${name}`))) return pair;
     this.hasAddedAddresses = true;
     return this.#store(
       path,

@@ -7,6 +7,7 @@ import { gatewayAccess, recordedMarks, recordMarks } from '@kubelab/lab/folder';
 import {
   changedMarksPatch,
   describeLab,
+  describeMarksChange,
   describeMember,
   listNames,
   marksOf,
@@ -129,8 +130,9 @@ export async function rolesReady(waiter: Waiter): Promise<void> {
 }
 
 /**
- * Waits until every node is Ready. A node that only lacks the user's CNI plugin counts as ready, and the names of such nodes are returned.
- * A node that no controller will give a pod CIDR only has to register.
+ * Waits until every node, or each of `only`, is Ready. A node that only lacks the user's CNI plugin counts as
+ * ready, and the names of such nodes are returned. A node that no controller will give a pod CIDR only has to
+ * register.
  *
  * A node in `started` must have reported its status since `sinceMs`, because until then the API shows its old status. With systemd, a node
  * can be running without a kubelet, so every node must also have renewed its Lease since `sinceMs`.
@@ -139,9 +141,10 @@ export async function nodesReady(
   waiter: Waiter,
   started: ReadonlySet<string>,
   sinceMs: number,
+  only?: readonly MemberPlan[],
 ): Promise<string[]> {
   const { lab } = waiter;
-  const expected = expectedNodes(lab);
+  const expected = expectedNodes(lab).filter((node) => only?.includes(node) ?? true);
   const { hasSystemd, hasBuiltInCni } = describeLab(lab.plan);
   const assignsCidrs = runsControllers(lab.plan, 'nodeipam');
   let withoutPlugin: string[] = [];
@@ -219,9 +222,16 @@ export async function controllersReady(
   );
 }
 
-/** Applies the labels and taints of new nodes. It retries, because on a slow machine a request can fail even after the nodes are Ready. */
-export async function nodesLabelled(waiter: Waiter): Promise<void> {
-  await until('the nodes to be labeled', waiter, () => labelNodes(waiter.lab).then(() => undefined));
+/**
+ * Applies the nodes' labels and taints, and describes the changes to existing nodes. It retries, because on a slow
+ * machine a request can fail even after the nodes are Ready.
+ */
+export async function nodesLabelled(waiter: Waiter): Promise<string[]> {
+  const changes = new Map<string, string>();
+  await until('the nodes to be labeled', waiter, () => labelNodes(waiter.lab, changes).then(() => undefined));
+  return [...Map.groupBy(changes.keys(), (name) => changes.get(name))].map(
+    ([change, names]) => `Changed ${listNames(names)}: ${change}`,
+  );
 }
 
 /** Returns the running nodes that register themselves. Other nodes wait until the user creates their Node object. */
@@ -279,7 +289,7 @@ async function renewedSince(lab: DriverLab, sinceMs: number): Promise<Set<string
 }
 
 /** Sets the labels and taints from the lab's configuration on new nodes, and applies its changes to the others. */
-async function labelNodes(lab: OpenLab): Promise<void> {
+async function labelNodes(lab: OpenLab, changes: Map<string, string>): Promise<void> {
   const nodes = new Map((await listNodes(lab)).map((node) => [node.metadata.name, node]));
   const applied = new Map(Object.entries(await recordedMarks(lab.folder.images)));
   for (const member of membersOf(lab.plan, 'node')) {
@@ -287,9 +297,11 @@ async function labelNodes(lab: OpenLab): Promise<void> {
     const node = nodes.get(name);
     if (node !== undefined && stoppingPatch(node, false) !== undefined) await setStopping(lab, member, false);
     const marks = marksOf(lab.plan, member);
-    const patch =
-      node && (marksPatch(node, marks) ?? changedMarksPatch(node, applied.get(name) ?? marks, marks));
+    const had = applied.get(name) ?? marks;
+    const change = node && changedMarksPatch(node, had, marks);
+    const patch = (node && marksPatch(node, marks)) ?? change;
     if (patch !== undefined) await patchObject(lab, `${NODES_PATH}/${name}`, patch);
+    if (change !== undefined) changes.set(name, describeMarksChange(had, marks));
   }
   await recordMarks(lab);
 }

@@ -1,8 +1,10 @@
 import { UsageError } from '@kubelab/component-base';
 import { openLab, operate, type Operation, requireMembers } from '@kubelab/lab';
 import { listNames } from '@kubelab/lab/plan';
+import { awaitFinisher } from '../cluster/finisher.ts';
 import { type Command, defineCommand, toggle } from '../command.ts';
 import { memberNames } from '../suggestions.ts';
+import { warn } from '../terminal.ts';
 
 const MANY = 'A range such as node-1..100 selects several members.';
 /** The operations that inject a fault. With `--watch`, their commands also show how the cluster reacts. */
@@ -41,6 +43,7 @@ function memberCommand(verb: Operation, summary: string, done: string): Command 
     async run({ flags, words }) {
       const lab = await openLab(flags.name);
       const members = requireMembers(lab.plan, words);
+      await awaitFinisher(lab.folder, warn);
       if (!flags.watch) {
         await operate(lab, members, verb);
         process.stdout.write(`${listNames(members.map(({ name }) => name))} ${done}\n`);

@@ -44,7 +44,7 @@ export const NODE_HANDLERS: Handlers<Names | `node ${'add' | 'list' | 'start' | 
   async mount({ profile, words: [text] }) {
     await openWithContainers(profile);
     if (!text) throw new UsageError('the folder is missing', 'use HOST_PATH:NODE_PATH');
-    await startProfile(profile, { 'mount-string': text }, terminalReporter());
+    await startProfile(profile, { 'mount-string': text }, terminalReporter(), { keepsStopped: true });
     tell(`Mounted ${text}. The mount is permanent, so this command does not have to keep running.`);
   },
 
@@ -88,7 +88,7 @@ export const NODE_HANDLERS: Handlers<Names | `node ${'add' | 'list' | 'start' | 
 
   async 'node add'({ profile }) {
     const nodes = membersOf((await openRunning(profile)).plan, 'node').length + 1;
-    const { lab } = await startProfile(profile, { nodes }, terminalReporter());
+    const { lab } = await startProfile(profile, { nodes }, terminalReporter(), { keepsStopped: true });
     tell(`Added ${membersOf(lab.plan, 'node').at(-1)?.name} to the cluster "${profile}"`);
   },
 

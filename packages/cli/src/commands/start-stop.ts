@@ -1,6 +1,7 @@
 import { openLab, requireMembers } from '@kubelab/lab';
 import { listNames } from '@kubelab/lab/plan';
 import { expiryProblem } from '../cluster/certificate-expiry.ts';
+import { awaitFinisher } from '../cluster/finisher.ts';
 import { defineCommand } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
 import { startLab, startMembers } from '../operations/start.ts';
@@ -24,7 +25,7 @@ export const start = defineCommand({
     const members = requireMembers(lab.plan, words);
     const expiring = await expiryProblem(lab);
     if (expiring !== undefined) warn(`warning: ${expiring}`);
-    await startMembers(lab, members);
+    await startMembers(lab, members, terminalReporter());
     tell(`${listNames(members.map(({ name }) => name))} started`);
   },
 });
@@ -38,6 +39,7 @@ export const stop = defineCommand({
   suggest: [memberNames],
   async run({ flags, words }) {
     const lab = await openLab(flags.name);
+    await awaitFinisher(lab.folder, warn);
     if (words.length === 0) {
       await stopLab(lab);
       tell(`lab "${lab.plan.name}" stopped; run "kubelab start${nameFlag(lab.plan)}" to start it again`);

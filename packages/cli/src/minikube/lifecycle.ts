@@ -27,11 +27,12 @@ import { findProfile, isOwn, labNameOf, openProfile } from './profiles.ts';
 
 const STATES = { running: 'Running', paused: 'Paused', restarting: 'Error', down: 'Stopped' } as const;
 
-/** Creates the profile's lab, or applies the flags to it and starts it. */
+/** Creates the profile's lab, or applies the flags to it and starts it. Only `minikube start` starts stopped nodes. */
 export async function startProfile(
   profile: string,
   given: FlagsOf<'start'>,
   report: Reporter,
+  { keepsStopped = false } = {},
 ): Promise<StartedLab> {
   const current = (await findProfile(profile)) && (await openProfile(profile));
   const stored = current === undefined ? await readDefaults() : {};
@@ -41,7 +42,8 @@ export async function startProfile(
   };
   const { settings, config } = startSettings(flags);
 
-  const existing = current === undefined ? [] : membersOf(current.plan, 'node');
+  const existing =
+    current === undefined ? [] : membersOf(current.plan, 'node').toSorted((a, b) => a.index - b.index);
   const mount = given['mount-string'] ? await existingMount(given['mount-string']) : undefined;
   const ports = given.ports?.map(portOf);
   // As in minikube, every node has the mounts, and the first one publishes the ports.
@@ -64,6 +66,7 @@ export async function startProfile(
     {
       name: current?.folder.name ?? labNameOf(profile),
       profile,
+      keepsStopped,
       settings: { ...settings, ...(current === undefined && { like: 'minikube' }) },
       config: { ...config, nodes },
       notify: (notice) => report.warn(`warning: ${notice}`),
@@ -89,7 +92,7 @@ export async function switchAddon(
 
   await unpause(lab);
   const settings = { addons: [`${SWITCHES.get(name)}=${isOn}`] };
-  await upLab({ name: lab.folder.name, settings, config: { notices: [] } }, report);
+  await upLab({ name: lab.folder.name, settings, config: { notices: [] }, keepsStopped: true }, report);
 }
 
 async function existingMount(text: string): Promise<NodeMount> {

@@ -6,6 +6,7 @@ import { probeDocker, removeImages, removeObjects } from '@kubelab/lab/docker';
 import { withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
 import { requireManagedMembers } from '@kubelab/lab/plan';
 import { stopProxy, stopPublisher } from '@kubelab/lab/processes';
+import { endFinisher } from '../cluster/finisher.ts';
 import { removeFromKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import type { Reporter } from '../reporter.ts';
 
@@ -37,6 +38,7 @@ export function downLab({ name, images = false }: DownOptions, report: Reporter)
 }
 
 async function remove(lab: OpenLab, images: boolean, { warn }: Reporter): Promise<Removal> {
+  await endFinisher(lab.folder);
   const { claimsWithData } = await import('../cluster/local-claims.ts');
   const claims = await claimsWithData(lab);
   await stopProxy(lab);

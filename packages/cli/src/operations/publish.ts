@@ -1,4 +1,4 @@
-import type { OpenLab } from '@kubelab/lab';
+import { type OpenLab, openFolder } from '@kubelab/lab';
 import { freePort, claimOf, writeClaim } from '@kubelab/lab/folder';
 import {
   describeLab,
@@ -7,10 +7,11 @@ import {
   type Publishing,
   requireCapability,
   requireManagedMembers,
-  tunnelPortOf,
   withTunnel,
 } from '@kubelab/lab/plan';
 import { applyPublishing, publishedPorts } from '@kubelab/lab/processes';
+import { Restart, storePlan } from '../cluster/restart.ts';
+import { SILENT } from '../reporter.ts';
 
 export { publishedPorts };
 
@@ -19,25 +20,24 @@ export async function setPublishing(
   lab: OpenLab,
   publishServices: Publishing,
 ): Promise<readonly PublishedPort[]> {
-  const { folder, driver } = lab;
   requireCapability(lab.plan, 'hasControlPlane');
   requireManagedMembers(lab.plan, 'publish its Services', () => 'run "kubelab open svc/<name>" instead');
   if (!describeLab(lab.plan).hasPodNetwork)
     throw new Error('pods on hollow nodes run no containers, so Services cannot respond');
 
   const port = await freePort();
-  const { plan } = await folder.update((state) => ({
-    ...state,
-    plan: withTunnel({ ...state.plan, publishServices }, { port: () => port }),
-  }));
-  const changed = { folder, plan };
+  const latest = await openFolder(lab.folder);
+  const changed = await storePlan(
+    latest,
+    withTunnel({ ...latest.plan, publishServices }, { port: () => port }),
+  );
+  await writeClaim(claimOf(lab.folder.path, changed.plan));
 
-  // The image server's container is recreated to get the tunnel's port.
-  if (tunnelPortOf(plan) === port) {
-    await writeClaim(claimOf(folder.path, plan));
-    const servers = membersOf(plan, 'images');
-    for (const server of servers) await driver.stop(changed, server);
-    await driver.start(changed, servers);
+  // The image server's container is recreated if it lacks the tunnel's port.
+  {
+    const servers = membersOf(changed.plan, 'images');
+    await using restart = new Restart(changed, await lab.driver.status(changed), servers, SILENT);
+    await restart.stop();
   }
 
   await applyPublishing(changed);

@@ -3,6 +3,7 @@ import { errorMessage } from '@kubelab/component-base';
 import { inTurns, logFault, type MemberStatus, type OpenLab, operate, setDown } from '@kubelab/lab';
 import {
   canListen,
+  certifyAddresses,
   claimOf,
   completePki,
   ensurePki,
@@ -16,7 +17,9 @@ import {
   describeLab,
   firstToStart,
   hasAddon,
+  hasIngressOff,
   hasKubeadmObjects,
+  listNames,
   MEMBER_KINDS,
   type MemberPlan,
   membersOf,
@@ -33,6 +36,8 @@ import { labSite, SaveFolder, saveFirstReady } from '@kubelab/lab/saves';
 import { adminClient } from '../cluster/clients.ts';
 import { restartFrozenKubelets, setStopping, stopContainersOf } from '../cluster/end-pods.ts';
 import { FailingMembers } from '../cluster/failing.ts';
+import { awaitFinisher } from '../cluster/finisher.ts';
+import { Restart } from '../cluster/restart.ts';
 import {
   controllersReady,
   dnsReady,
@@ -46,7 +51,7 @@ import {
 import { nameFlag } from '../core/text.ts';
 import { ensureClusterInfo } from '../join/cluster-info.ts';
 import { refreshKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
-import type { Reporter, Step } from '../reporter.ts';
+import { type Reporter, SILENT, type Step } from '../reporter.ts';
 import { advertiseRegistry } from '../up/registry-hosting.ts';
 
 export interface StartedLab {
@@ -56,17 +61,32 @@ export interface StartedLab {
   readonly withoutPlugin: readonly string[];
 }
 
+type Undo = (nodes: string) => Promise<void>;
+
 /** Starts the whole lab, including the members that the user has stopped. */
 export async function startLab(lab: OpenLab, report: Reporter): Promise<StartedLab> {
+  await awaitFinisher(lab.folder, report.info);
   const down = lab.plan.members.filter(({ name }) => lab.state.down.includes(name));
   await logFault(lab.folder.images, 'start', down, () => setDown(lab, () => []));
   return bringUp(lab, report);
 }
 
-/** Starts these members without waiting until they are ready. */
-export async function startMembers(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
+/** Starts these members, or restarts them if their settings are outdated. Does not wait until they are ready. */
+export async function startMembers(
+  opened: OpenLab,
+  members: readonly MemberPlan[],
+  report = SILENT,
+): Promise<void> {
+  await awaitFinisher(opened.folder, report.info);
+  const lab = { ...opened, state: (await opened.folder.read()) ?? opened.state };
   // A lab that an earlier version created may lack certificates that this version needs.
   await completePki(lab);
+  await using restart = new Restart(lab, await lab.driver.status(lab), members, report);
+  // An interrupted `up` may have stored the plan, but not the files that follow from it.
+  const { managesMembers, hasControlPlane } = describeLab(lab.plan);
+  if (managesMembers && hasControlPlane) await writeMemberFiles(lab);
+  await restart.stop();
+
   await restartFrozenKubelets(lab, members);
   await operate(lab, members, 'start');
   await startPublisher(lab);
@@ -76,10 +96,15 @@ export async function startMembers(lab: OpenLab, members: readonly MemberPlan[])
 
 /**
  * Starts every member that the user has not stopped, and waits until the nodes are Ready and DNS responds. Standby replicas start last. A
- * member that is already running is left alone, unless this call renews its certificates or its kubelet is frozen.
- * `waitMs` is how long to wait for each part of the lab to become ready.
+ * member that is already running is left alone, unless its settings are outdated, this call renews its certificates, or its kubelet is
+ * frozen. `waitMs` is how long to wait for each part of the lab to become ready. `undo` is called if nodes do not come back from a restart.
  */
-export async function bringUp(lab: OpenLab, report: Reporter, waitMs = READY_MS): Promise<StartedLab> {
+export async function bringUp(
+  lab: OpenLab,
+  report: Reporter,
+  waitMs = READY_MS,
+  undo?: Undo,
+): Promise<StartedLab> {
   using _umask = standardUmask();
   const state = (await lab.folder.read()) ?? lab.state;
   const open: OpenLab = { ...lab, state };
@@ -87,13 +112,18 @@ export async function bringUp(lab: OpenLab, report: Reporter, waitMs = READY_MS)
   if (describeLab(state.plan).managesMembers) await writeClaim(claimOf(lab.folder.path, state.plan));
   const startMs = performance.now();
   const withoutPlugin = await (describeLab(open.plan).hasControlPlane
-    ? startCluster(open, report, waitMs)
+    ? startCluster(open, report, waitMs, undo)
     : startJoined(open));
   return { lab: open, tookMs: performance.now() - startMs, withoutPlugin };
 }
 
 /** Starts the cluster, and returns the nodes that lack a CNI plugin. */
-async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Promise<readonly string[]> {
+async function startCluster(
+  lab: OpenLab,
+  report: Reporter,
+  waitMs: number,
+  undo?: Undo,
+): Promise<readonly string[]> {
   const { plan, driver } = lab;
   const sinceMs = (await driver.wake?.(report.warn)) ?? Date.now();
   await driver.clearLeftovers(lab);
@@ -109,31 +139,52 @@ async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Pro
     report.warn(
       `warning: the manifest of ${name} is missing on ${host}: run "kubelab start ${name}${nameFlag(plan)}" to put it back`,
     );
-  const { steps, withoutPlugin } = startSteps({ lab, failing, waitMs }, { before, removed, thawed }, sinceMs);
+
+  await using restart = new Restart(lab, before, plan.members, report);
+  const found = { before, removed, thawed, restart };
+  const { steps, outcome } = startSteps({ lab, failing, waitMs }, found, sinceMs);
   await report.runSteps(steps, plan).catch(async (error: unknown) => {
     const { explainFailure } = await import('../up/explain-failure.ts');
     const explanation = await explainFailure(lab, failing);
     if (explanation !== '') report.warn(explanation.replace(/\n$/, ''));
+    if (outcome.areNodesMissing) await undo?.(listNames(restart.nodes.map(({ name }) => name)));
     throw error;
   });
+  for (const line of outcome.changes) report.info(line);
+
   await flushLab(lab);
   if (plan.publishServices !== undefined)
     await applyPublishing(lab).catch((error: unknown) =>
       report.warn(`warning: could not publish Services on localhost: ${errorMessage(error)}`),
     );
-  return withoutPlugin;
+  return outcome.withoutPlugin;
 }
 
-/** Returns the steps that start the lab. Also returns the list `withoutPlugin`, which the steps fill in as they run. */
+/** Writes the files that members read when they start. */
+async function writeMemberFiles(lab: OpenLab): Promise<void> {
+  const { listen, certSans } = lab.plan;
+  await Promise.all([writeNodeFiles(lab), writeComponentFiles(lab)]);
+  for (const { name } of (listen ?? certSans) ? membersOf(lab.plan, 'apiserver') : [])
+    await certifyAddresses(lab, name, []);
+}
+
+/** The state of a lab before it is started. */
+interface Found {
+  readonly before: ReadonlyMap<string, MemberStatus>;
+  /** The members whose static pod manifests the user has removed. */
+  readonly removed: readonly MemberPlan[];
+  /** The nodes whose frozen kubelets have been restarted. */
+  readonly thawed: readonly string[];
+  readonly restart: Restart;
+}
+
+/** Returns the steps that start the lab. Also returns their `outcome`, which the steps fill in as they run. */
 function startSteps(
   waiter: Omit<Waiter, 'tell'>,
-  {
-    before,
-    removed,
-    thawed,
-  }: { before: ReadonlyMap<string, MemberStatus>; removed: readonly MemberPlan[]; thawed: readonly string[] },
-  sinceMs: number,
+  { before, removed, thawed, restart }: Found,
+  startMs: number,
 ) {
+  let sinceMs = startMs;
   const { lab } = waiter;
   const { plan, driver } = lab;
   const wanted = MEMBER_KINDS.flatMap((kind) => membersOf(plan, kind)).filter(
@@ -145,7 +196,8 @@ function startSteps(
   const started = new Set(
     wanted
       .map(({ name }) => name)
-      .filter((name) => ['down', 'restarting'].includes(stateOf(name)) || thawed.includes(name)),
+      .filter((name) => ['down', 'restarting'].includes(stateOf(name)) || thawed.includes(name))
+      .concat(restart.members.map(({ name }) => name)),
   );
   const { addons = {} } = plan;
   const hasOwnCni = plan.cni === 'none';
@@ -155,17 +207,29 @@ function startSteps(
   const lost = removed.find(
     ({ kind }) => (kind === 'etcd' || kind === 'apiserver') && !wanted.some((each) => each.kind === kind),
   );
-  const withoutPlugin: string[] = [];
+  const unheld = (members: readonly MemberPlan[]) =>
+    members.filter(({ kind }) => kind !== 'controller-manager' || restart.nodes.length === 0);
+  const outcome = { withoutPlugin: [] as string[], changes: [] as string[], areNodesMissing: false };
+  const { withoutPlugin } = outcome;
   const steps: (Step | false)[] = [
     managesMembers && {
       title: 'Creating certificates',
-      run: () => Promise.all([writeNodeFiles(lab), writeComponentFiles(lab)]),
+      run: () => writeMemberFiles(lab),
     },
     { title: `Preparing the network (${plan.driver})`, run: (tell) => driver.prepare(lab, tell) },
+    restart.members.length > 0 && {
+      title: `Stopping ${listNames(restart.members.map(({ name }) => name))}`,
+      async run(tell) {
+        await restart.stop(tell);
+        outcome.areNodesMissing = restart.nodes.length > 0;
+        sinceMs = (await driver.wake?.(tell)) ?? Date.now();
+      },
+    },
     {
       title: `Starting ${first.length} members`,
       async run() {
-        await start(first);
+        if (restart.members.length === 0) await restart.stop();
+        await start(unheld(first));
         if (lost !== undefined)
           throw new Error(
             `the nodes have started, but the API is down until ${lost.name} has a static pod manifest`,
@@ -182,14 +246,23 @@ function startSteps(
       title: `Creating RBAC roles and starting ${needed.length - first.length} more members`,
       async run(tell) {
         await rolesReady({ ...waiter, tell });
-        await start(needed);
+        await start(unheld(needed));
+      },
+    },
+    restart.nodes.length > 0 && {
+      title: 'Waiting for the restarted nodes',
+      async run(tell) {
+        // A node that was just added cannot become Ready without the controllers.
+        await nodesReady({ ...waiter, tell }, started, sinceMs, restart.nodes);
+        outcome.areNodesMissing = false;
+        await start(needed.filter(({ kind }) => kind === 'controller-manager'));
       },
     },
     {
       title: `Waiting for nodes to ${hasOwnCni ? 'register' : 'be Ready'}`,
       async run(tell) {
         withoutPlugin.push(...(await nodesReady({ ...waiter, tell }, started, sinceMs)));
-        await nodesLabelled({ ...waiter, tell });
+        outcome.changes.push(...(await nodesLabelled({ ...waiter, tell })));
       },
     },
     {
@@ -207,7 +280,7 @@ function startSteps(
             ),
         ]),
     },
-    (addons.ingress === false || addons['gateway-api'] === false) && {
+    hasIngressOff(plan) && {
       title: 'Removing the add-ons that are turned off',
       async run(_, skip) {
         const { removeAddonObjects } = await import('../addons/turn-off.ts');
@@ -253,7 +326,7 @@ function startSteps(
       run: () => startProxy(lab),
     },
   ];
-  return { steps: steps.filter((step) => step !== false), withoutPlugin };
+  return { steps: steps.filter((step) => step !== false), outcome };
 }
 
 /** Starts a joined lab, whose only member is a node that belongs to another lab's cluster. */

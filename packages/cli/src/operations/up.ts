@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { harmless } from '@kubelab/component-base/errors';
+import { errorMessage, harmless } from '@kubelab/component-base/errors';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { pathExists } from '@kubelab/component-base/path-exists';
-import { LabFolder, type LabState, logFault, type OpenLab, openCompose, openFolder } from '@kubelab/lab';
+import { LabFolder, logFault, type OpenLab, openCompose, openFolder } from '@kubelab/lab';
 import { claimPlan, hostPorts, takeCreationLock } from '@kubelab/lab/folder';
 import {
   type Allocator,
@@ -15,14 +15,16 @@ import {
   type LabPlan,
   type LabRequest,
   LESSON_NODES,
+  membersOf,
   planLab,
   requireCapability,
   withGaps,
 } from '@kubelab/lab/plan';
 import { applyPublishing, publishedPorts } from '@kubelab/lab/processes';
 import { SaveFolder } from '@kubelab/lab/saves';
+import { awaitFinisher } from '../cluster/finisher.ts';
+import { storePlan } from '../cluster/restart.ts';
 import { requireFeatures } from '../core/restrictions.ts';
-import { nameFlag } from '../core/text.ts';
 import { chooseKindNetwork } from '../kind/network.ts';
 import type { Reporter } from '../reporter.ts';
 import { usableDriver } from '../up/choose-driver.ts';
@@ -30,7 +32,8 @@ import { chooseParts } from '../up/choose-parts.ts';
 import { chooseRuntime, requireCrio } from '../up/choose-runtime.ts';
 import { requireCniSupport } from '../up/cni.ts';
 import { chooseAddons, unavailableAddons } from '../up/core/addons.ts';
-import { keptMembers, settingsForNextStart } from '../up/core/kept-settings.ts';
+import { describeChanges } from '../up/core/changes.ts';
+import { keptMembers } from '../up/core/kept-settings.ts';
 import { withLike } from '../up/core/like.ts';
 import { nodesOfRequest } from '../up/core/node-order.ts';
 import { choosePublishing } from '../up/core/publishing.ts';
@@ -38,8 +41,6 @@ import { needsContainerd, withinDriverLimits } from '../up/driver-limits.ts';
 import type { UpFlags } from '../up/flags.ts';
 import { proxyChoice, proxyOfFile, requireProxyMode } from '../up/proxy-mode.ts';
 import { ignoredSettings, requestOf, requireHosts, requireRoom } from '../up/request.ts';
-import { restartNodes } from '../up/restart-nodes.ts';
-import { stopChanged } from '../up/stop-changed.ts';
 import { bringUp, type StartedLab } from './start.ts';
 
 export interface UpOptions {
@@ -58,6 +59,8 @@ export interface UpOptions {
   readonly insteadOfHollow?: string;
   /** True if a new lab publishes no Services on localhost unless its settings ask for that. */
   readonly isForTests?: boolean;
+  /** True if the members that the user has stopped stay down, unless the whole lab is stopped. */
+  readonly keepsStopped?: boolean;
   /** True if the caller already holds the lab's creation lock. */
   readonly hasLock?: boolean;
 }
@@ -66,6 +69,7 @@ export interface UpOptions {
 export async function upLab(options: UpOptions, report: Reporter): Promise<StartedLab> {
   const folder = new LabFolder(options.name);
   await using _lock = options.hasLock === true ? undefined : await takeCreationLock(folder, report.info);
+  await awaitFinisher(folder, report.info);
   const state = await folder.read();
   const { request, ...found } = await resolveRequest(options, state?.plan, report);
   await folder.requireOwn();
@@ -79,9 +83,16 @@ export async function upLab(options: UpOptions, report: Reporter): Promise<Start
   const warn = options.notify ?? ((notice: string) => report.warn(`warning: ${notice}`));
   const lab = await (state === undefined
     ? createLab(folder, request, found, warn)
-    : extendLab(folder, state, { request, ...found }, options, report));
+    : extendLab(await openFolder(folder), { request, ...found }, options, report));
   for (const notice of unavailableAddons(options.settings.addons, options.config, lab.plan)) warn(notice);
-  return await bringUp(lab, report, options.settings.wait);
+
+  const { wait } = options.settings;
+  return await bringUp(lab, report, wait, async (nodes) => {
+    if (state === undefined || JSON.stringify(state.plan) === JSON.stringify(lab.plan)) return;
+    report.warn(`Undoing the changes to lab "${folder.name}", because ${nodes} did not restart.`);
+    const undo = async () => bringUp(await storePlan(await openFolder(folder), state.plan), report, wait);
+    await undo().catch((error: unknown) => report.warn(`warning: ${errorMessage(error)}`));
+  });
 }
 
 /** The fields of a plan that are not settings, such as the results of probing the machine. */
@@ -109,13 +120,14 @@ export async function createLab(
   return openFolder(folder);
 }
 
+/** Stores the plan that the request asks for. `bringUp` then makes the running lab match it. */
 async function extendLab(
-  folder: LabFolder,
-  state: LabState,
+  existing: OpenLab,
   { request, gaps }: ResolvedRequest,
-  { settings, notify }: UpOptions,
+  { keepsStopped }: UpOptions,
   report: Reporter,
 ): Promise<OpenLab> {
+  const { folder, state } = existing;
   // The lab's publisher may be listening on a port that a node is about to get.
   const wanted = hostPorts(request);
   const published =
@@ -128,24 +140,24 @@ async function extendLab(
   const change = (allocate: Allocator) => changePlan(withGaps(state.plan, gaps ?? []), request, allocate);
   const plan = await claimPlan(folder, state.plan, request, change, held);
 
-  const down = plan.members.filter(({ name }) => state.down.includes(name));
-  await logFault(folder.images, 'start', down, () => folder.create({ version: 1, plan, down: [] }));
+  // Without an API server nothing can be changed, so the whole lab is started.
+  const hasApi = membersOf(plan, 'apiserver').some(({ name }) => !state.down.includes(name));
+  const down = keepsStopped === true && hasApi ? state.down : [];
+  const starting = plan.members.filter(({ name }) => state.down.includes(name) && !down.includes(name));
+  await folder.create(state);
+  let lab = existing;
+  await logFault(
+    folder.images,
+    'start',
+    starting,
+    async () => void (lab = await storePlan(existing, plan, down)),
+  );
+  for (const line of describeChanges(state.plan, plan, starting)) report.info(line);
+
   // A lab without certificates has never started, because its creation was interrupted.
   if (describeLab(plan).canBeSaved && !pathExists(join(folder.path, 'pki')))
     await new SaveFolder(folder.images).setFirstDue(true);
-  const lab = await openFolder(folder);
-  const later = settingsForNextStart(state.plan, plan);
-  const states = later.length === 0 ? [] : (await lab.driver.status(lab)).values();
-  if ([...states].some((each) => each.state !== 'down')) {
-    const commands = ['stop', 'start'].map((verb) => `"kubelab ${verb}${nameFlag(plan)}"`).join(' and ');
-    (notify ?? report.info)(
-      `To apply the change of ${later.join(', ')} to the running lab, run ${commands}.`,
-    );
-  }
-
   if (held.length > 0) await applyPublishing(lab);
-  await restartNodes(lab, state.plan, report, settings.wait);
-  await stopChanged(lab, state.plan);
   return lab;
 }
 
@@ -197,7 +209,7 @@ export async function resolveRequest(
     current === undefined && (await chooseKindNetwork(config, { driver, kindCluster }, tell));
   const isNew = current === undefined;
   const publishServices = choosePublishing({ ...wanted, driver }, { isNew, isForTests }, tell);
-  const nodes = nodesOfRequest(config.nodes, hostCount(wanted, current), current);
+  const { workers: _, ...nodes } = nodesOfRequest(config.nodes, hostCount(wanted, current), current);
   return {
     gaps,
     request: {

@@ -3,15 +3,18 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '@kubelab/component-base';
 import {
   changePlan,
+  desiredState,
   hostedBy,
   type LabPlan,
   marksOf,
   memberCommand,
   membersOf,
   type NodeSettings,
+  planRestarts,
   SETTING_LIST,
   type SettingName,
 } from '@kubelab/lab/plan';
@@ -20,9 +23,8 @@ import { resolveRequest } from '../operations/up.ts';
 import { SILENT } from '../reporter.ts';
 import { configOfText } from './config-file.ts';
 import { unavailableAddons } from './core/addons.ts';
-import { settingsForNextStart } from './core/kept-settings.ts';
+import { describeChanges } from './core/changes.ts';
 import type { UpFlags } from './flags.ts';
-import { nodesToRestart } from './restart-nodes.ts';
 
 const LAB = testPlan({ nodes: 2, apiservers: 2 });
 const programs = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
@@ -43,10 +45,17 @@ async function up(before: LabPlan, file: object, settings: UpFlags = {}) {
   const plan = changePlan(before, request, { ...testAllocator(), port: () => nextPort++ });
   return {
     plan,
-    said: [...said, ...settingsForNextStart(before, plan).map((key) => `next start: ${key}`)].join('\n'),
+    said: [...said, ...restartsOf(before, plan).postponed.map((key) => `next start: ${key}`)].join('\n'),
   };
 }
 
+/** Plans the restarts of a lab whose members were all started with `before`. */
+function restartsOf(before: LabPlan, plan: LabPlan) {
+  return planRestarts(plan, new Map(before.members.map((each) => [each.name, desiredState(before, each)])));
+}
+
+const restarted = (before: LabPlan, plan: LabPlan) =>
+  restartsOf(before, plan).restarts.map(({ member }) => member.name);
 const nodesOf = (plan: LabPlan) => membersOf(plan, 'node');
 const commandsOf = (plan: LabPlan) =>
   plan.members.flatMap((member) => memberCommand(plan, member, { config: '', data: '' })).join(' ');
@@ -193,7 +202,7 @@ const NODE_CHANGES: Record<keyof NodeSettings, Change[]> = {
   mounts: [
     {
       file: node({ mounts: [{ hostPath: '/src' }] }),
-      applied: (plan) => nodesToRestart(LAB, plan)[0]?.name === 'node-1',
+      applied: (plan) => restarted(LAB, plan).join() === 'node-1',
     },
   ],
   ports: [
@@ -233,6 +242,8 @@ suite('a change to an existing lab is applied, reported or rejected', () => {
     const holds = (each: LabPlan) =>
       Boolean(typeof applied === 'string' ? commandsOf(each).includes(applied) : applied(each));
     assert.deepEqual([holds(LAB), holds(plan)], [false, true]);
+    const isPrinted = describeChanges(LAB, plan, []).length > 0;
+    assert.ok(isPrinted || !isDeepStrictEqual(marks(LAB), marks(plan)), 'the change is not printed');
   };
   const rows = [
     ...SETTING_LIST.map(({ name }) => [name, SETTING_CHANGES[name]] as const),
@@ -318,7 +329,7 @@ suite('the settings of existing nodes', () => {
     for (const driver of ['docker', 'netns'] as const) {
       const before = testPlan({ driver, nodes: 2 });
       const { plan } = await up(before, node({ ports: [{ containerPort: 80 }], labels: { zone: 'a' } }));
-      assert.equal(nodesToRestart(before, plan).length, driver === 'docker' ? 1 : 0);
+      assert.deepEqual(restarted(before, plan), [driver === 'docker' ? 'node-1' : 'lb-1']);
     }
   });
 
@@ -335,5 +346,53 @@ suite('the settings of existing nodes', () => {
       'node-role.kubernetes.io/control-plane': '',
       zone: 'a',
     });
+  });
+});
+
+suite('the entries of a file after a node was removed', () => {
+  const tiers = (...names: string[]) => ({ nodes: names.map((tier) => ({ labels: { tier } })) });
+  const named = (...names: string[]) => ({ nodes: names.map((name) => ({ name, labels: { tier: name } })) });
+  const withoutFirst = (file: { nodes: NodeSettings[] }) => {
+    const plan = testPlan({ nodes: 3, nodeSettings: file.nodes });
+    return { ...plan, members: plan.members.filter((member) => member !== nodesOf(plan)[0]) };
+  };
+  const result = async (before: LabPlan, file: object) =>
+    nodesOf((await up(before, file)).plan).map(({ name, node }) => `${name} ${node?.labels?.tier}`);
+  const lab = withoutFirst(tiers('web', 'db', 'batch'));
+
+  test('the second of two entries describes the second of two nodes', async () => {
+    assert.deepEqual(await result(lab, tiers('db', 'batch')), ['node-2 db', 'node-3 batch']);
+    assert.deepEqual(await result(lab, tiers('a', 'b')), ['node-2 a', 'node-3 b']);
+    assert.equal((await up(lab, tiers('db', 'batch'))).said, '');
+  });
+
+  test('the unchanged file brings the node back, and a new last entry adds one', async () => {
+    assert.deepEqual(await result(lab, tiers('web', 'db', 'batch')), [
+      'node-2 db',
+      'node-3 batch',
+      'node-1 web',
+    ]);
+    assert.deepEqual(await result(lab, tiers('db', 'batch', 'new')), [
+      'node-2 db',
+      'node-3 batch',
+      'node-1 new',
+    ]);
+  });
+
+  test('a file that can be read in two ways is rejected', async () => {
+    await assert.rejects(
+      up(lab, tiers('a', 'b', 'c')),
+      /unclear which entries of "nodes" describe node-2, node-3/,
+    );
+  });
+
+  test('named entries add only the nodes that they name', async () => {
+    const before = withoutFirst(named('alpha', 'beta', 'gamma'));
+    assert.deepEqual(await result(before, named('beta', 'gamma')), ['beta beta', 'gamma gamma']);
+    assert.deepEqual(await result(before, named('alpha', 'beta')), [
+      'beta beta',
+      'gamma gamma',
+      'alpha alpha',
+    ]);
   });
 });

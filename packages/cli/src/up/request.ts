@@ -78,11 +78,15 @@ export function requestOf(
   check('timings', 'nodes', ...(Object.keys(given) as (keyof SettingValues)[]));
 
   const controlPlanePods = settings.controlPlane === 'pods';
-  const ofFile = nodesOfRequest(config.nodes, hostCount({ ...settings, controlPlanePods }, current), current);
+  const { workers, ...ofFile } = nodesOfRequest(
+    config.nodes,
+    hostCount({ ...settings, controlPlanePods }, current),
+    current,
+  );
   return {
     ...settings,
     ...ofFile,
-    nodes: flags.nodes ?? ofFile.nodeSettings?.length ?? settings.nodes,
+    nodes: flags.nodes ?? workers ?? settings.nodes,
     name,
     driver: settings.driver,
     controlPlanePods,

@@ -18,3 +18,8 @@ export function hasAddon(
   // Kind clusters from earlier versions list their extras in `kindAddons`.
   return chosen ?? lab.kindAddons?.includes(name) ?? true;
 }
+
+/** Reports whether the user has turned off the ingress controller or its Gateway API, whose objects then have to be removed. */
+export function hasIngressOff({ addons }: { readonly addons?: AddonSwitches | undefined }): boolean {
+  return addons?.ingress === false || addons?.['gateway-api'] === false;
+}

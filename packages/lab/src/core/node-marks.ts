@@ -98,6 +98,29 @@ export function changedMarksPatch(
   };
 }
 
+/** Describes a change in the words of `kubectl label` and `kubectl taint`, such as `label tier=db, taint a:NoSchedule-`. */
+export function describeMarksChange(before: NodeMarks, after: NodeMarks): string {
+  const [old, wanted] = [labelsOf(before), labelsOf(after)];
+  const labels = Object.keys({ ...old, ...wanted })
+    .filter((key) => old[key] !== wanted[key])
+    .map((key) => (key in wanted ? `label ${key}=${wanted[key]}` : `label ${key}-`));
+
+  const [had, has] = [new Set(before.taints), new Set(after.taints)];
+  const taints = [...had.symmetricDifference(has)].map(
+    (taint) => `taint ${taint}${has.has(taint) ? '' : '-'}`,
+  );
+  return [...labels, ...taints].join(', ');
+}
+
+/** Returns a node's settings with these labels and taints in place of its own. */
+export function withMarks(
+  node: NodeSettings | undefined,
+  { role, labels, taints }: NodeSettings,
+): NodeSettings {
+  const { role: _role, labels: _labels, taints: _taints, ...others } = node ?? {};
+  return { ...others, ...(role && { role }), ...(labels && { labels }), ...(taints && { taints }) };
+}
+
 /** Returns the merge patch that adds or removes the `STOPPING` taint, or undefined if nothing has to change. */
 export function stoppingPatch({ metadata, spec }: MarkedNode, isStopping: boolean): object | undefined {
   const before = spec.taints ?? [];

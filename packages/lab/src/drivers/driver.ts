@@ -1,5 +1,6 @@
 import type { MemberPaths } from '../core/member-command.ts';
 import type { LabPlan, MemberPlan } from '../core/plan.ts';
+import type { StartedWith } from '../core/restarts.ts';
 import type { LabFolder, LabState } from '../folder/folder.ts';
 import type { Place } from '../saves/volume-archive.ts';
 
@@ -18,6 +19,8 @@ export interface MemberStatus {
   readonly container?: string | undefined;
   /** The number of times that the member has exited and been restarted. */
   readonly restarts?: number | undefined;
+  /** Unknown for a static pod, and for a member that version 0.6.0 or earlier has started. */
+  readonly startedWith?: StartedWith | undefined;
 }
 
 /** A lab on this machine as its driver sees it. */

@@ -112,6 +112,7 @@ export abstract class ProcessDriver implements Driver {
           state: STATES[process.state],
           pid: process.pid,
           restarts: process.restarts,
+          startedWith: process.startedWith,
           isCut: pathExists(lab.folder.cutFile(process.name)),
         },
       ]),

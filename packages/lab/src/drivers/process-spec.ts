@@ -1,6 +1,7 @@
 import { memberCommand } from '../core/member-command.ts';
 import { isLargeLab, type MemberKind, type MemberPlan } from '../core/plan.ts';
 import { bypassProxy } from '../core/proxies.ts';
+import { desiredState } from '../core/restarts.ts';
 import { upstreamProgram } from '../core/upstream.ts';
 import type { ProcessSpec } from '../processes/process-manager.ts';
 import { kubelabCommand } from '../self.ts';
@@ -17,6 +18,10 @@ const LARGE_SIZES: Partial<Record<MemberKind, string>> = {
 
 /** Returns the command that runs a member as a process on this machine (`netns` and `hollow` drivers). */
 export function processSpec(lab: DriverLab, member: MemberPlan): ProcessSpec {
+  return { ...commandOf(lab, member), startedWith: desiredState(lab.plan, member) };
+}
+
+function commandOf(lab: DriverLab, member: MemberPlan): ProcessSpec {
   const { folder, plan } = lab;
   if (member.kind === 'node' && plan.driver === 'netns') return nodeProcess(lab, member);
   const data = member.kind === 'images' ? folder.images : folder.data(member.name);

@@ -53,6 +53,7 @@ export {
 export { changePlan, NODE_LISTS } from '../core/node-changes.ts';
 export {
   changedMarksPatch,
+  describeMarksChange,
   type MarkedNode,
   marksOf,
   marksPatch,
@@ -98,6 +99,7 @@ export {
   requestedNode,
   requestOf,
 } from '../core/planning.ts';
+export { desiredState, planRestarts, type StartedWith } from '../core/restarts.ts';
 export { hasProxy, isLoopbackUrl, PROXY_VARIABLES, proxiesOf } from '../core/proxies.ts';
 export * from '../core/publishing.ts';
 export { hasExtra, leadsUnelected, MARKS_FILE, requireOwnPart } from '../core/released.ts';

@@ -4,7 +4,7 @@ export { bundleMembers } from '../drivers/bundle-members.ts';
 export { processSpec } from '../drivers/process-spec.ts';
 export { findNatTool } from '../iptables.ts';
 export { missingControllers } from '../processes/cgroups.ts';
-export { endLeftovers, recordPids } from '../processes/leftovers.ts';
+export { endLeftovers, recordedProcesses, recordPids } from '../processes/leftovers.ts';
 export * from '../processes/process-manager.ts';
 export { rotateLogs } from '../processes/rotate-logs.ts';
 export { spawnDetached, spawnProcess } from '../processes/spawn.ts';

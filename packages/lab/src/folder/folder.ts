@@ -8,6 +8,7 @@ import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { COMPOSE_LAB } from '../compose/plan.ts';
 import type { LabPlan } from '../core/plan.ts';
+import type { StartedWith } from '../core/restarts.ts';
 import { hasCode, replaceFile, targetOfDraft } from '../files.ts';
 import { takeBriefLock } from './locks.ts';
 
@@ -47,6 +48,8 @@ export interface LabState {
   readonly plan: LabPlan;
   /** Members that were stopped or killed on request. They stay down until they are started. */
   readonly down: readonly string[];
+  /** What the running members were started with, for those whose status does not say so. */
+  readonly startedWith?: Readonly<Record<string, StartedWith>>;
   /** Set until `kubelab restore` has copied all data. Such a lab can only be removed or restored again. */
   readonly isRestoring?: true;
 }

@@ -48,11 +48,16 @@ export async function endLeftovers(
   }
 }
 
-/** Reports whether any recorded process still runs. */
+/** Returns the pids of the recorded processes that still run, by name. */
+export async function recordedProcesses(folder: string, file: string): Promise<Map<string, number>> {
+  const running = new Map<string, number>();
+  for (const { name, pid, startTicks } of await readRecords(folder, file))
+    if ((await startTimeOf(pid)) === startTicks) running.set(name, pid);
+  return running;
+}
+
 export async function hasRecordedProcess(folder: string, file: string): Promise<boolean> {
-  for (const { pid, startTicks } of await readRecords(folder, file))
-    if ((await startTimeOf(pid)) === startTicks) return true;
-  return false;
+  return (await recordedProcesses(folder, file)).size > 0;
 }
 
 async function readRecords(folder: string, file: string): Promise<RecordedProcess[]> {

@@ -1,4 +1,5 @@
 import { type Clock, type Logger, type Timer } from '@kubelab/component-base';
+import type { StartedWith } from '../core/restarts.ts';
 
 export interface ProcessSpec {
   readonly command: string;
@@ -19,6 +20,8 @@ export interface ProcessSpec {
   readonly stopTimeoutMs?: number | undefined;
   /** Set if this member runs in the same process as other members. The other fields then describe the shared process. */
   readonly shared?: SharedSpec | undefined;
+  /** The settings that this spec was made from. */
+  readonly startedWith?: StartedWith | undefined;
 }
 
 /** How to start a member in a process that it shares with others. */
@@ -55,6 +58,8 @@ export interface KeptProcess {
   readonly restarts: number;
   /** The exit code or signal of the last process. */
   readonly lastEnd?: string | undefined;
+  /** The settings of the last process. They differ from the spec's if `start` was called while it ran. */
+  readonly startedWith?: StartedWith | undefined;
 }
 
 interface Kept {
@@ -68,6 +73,7 @@ interface Kept {
   timer?: Timer | undefined;
   /** Set if a start was requested while the old process was still stopping. */
   startAtEnd?: boolean;
+  startedWith?: StartedWith | undefined;
   lastEnd?: string | undefined;
 }
 
@@ -97,12 +103,13 @@ export class ProcessManager {
   }
 
   list(): KeptProcess[] {
-    return [...this.#kept].map(([name, { state, process, restarts, lastEnd }]) => ({
+    return [...this.#kept].map(([name, { state, process, restarts, lastEnd, startedWith }]) => ({
       name,
       state,
       pid: process?.pid,
       restarts,
       lastEnd,
+      ...(startedWith && { startedWith }),
     }));
   }
 
@@ -177,6 +184,7 @@ export class ProcessManager {
 
   #run(name: string, kept: Kept): void {
     kept.state = 'running';
+    kept.startedWith = kept.spec.startedWith;
     if (kept.process !== undefined) {
       kept.startAtEnd = true;
       return;

@@ -7,10 +7,12 @@ import { endLeftovers, recordPids } from '../processes/leftovers.ts';
 import { spawnDetached } from '../processes/spawn.ts';
 import { kubelabCommand } from '../self.ts';
 
-/** Starts the proxy as a host process, unless it is already running. */
+/** Starts the proxy as a host process, unless it is already running on the plan's port. */
 export async function startProxy({ folder, plan }: OpenLab): Promise<void> {
   const { insecurePort: port } = plan;
   if (port === undefined || (await canConnect({ host: '127.0.0.1', port }))) return;
+  await stopProxy({ folder });
+
   const words = [
     'proxy',
     `--port=${port}`,

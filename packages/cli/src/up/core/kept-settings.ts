@@ -1,5 +1,4 @@
-/** Describes the settings of nodes that an existing lab keeps, and those that take effect later. Pure. */
-import { isDeepStrictEqual } from 'node:util';
+/** Describes the settings of nodes that an existing lab keeps. Pure. */
 import {
   hostCount,
   type LabPlan,
@@ -10,7 +9,6 @@ import {
   NODE_LISTS,
   type NodeSettings,
   requestedNode,
-  SETTING_LIST,
   workerCount,
 } from '@kubelab/lab/plan';
 import { counted } from '../../core/text.ts';
@@ -75,15 +73,4 @@ function unlistedSettings(given: NodeSettings, { node = {} }: MemberPlan): strin
   return NODE_LISTS.filter((key) => given[key] === undefined && Object.keys(node[key] ?? {}).length > 0).map(
     (key) => `the existing ${key} are kept; to remove them, set "${key}: ${key === 'labels' ? '{}' : '[]'}"`,
   );
-}
-
-/** Returns the changed settings that components read only when they start. */
-export function settingsForNextStart(before: LabPlan, plan: LabPlan): string[] {
-  const valueOf = (source: LabPlan, name: string): unknown =>
-    JSON.parse(JSON.stringify(source[name as keyof LabPlan] ?? null));
-  return SETTING_LIST.filter(
-    ({ onChange, passTo, isCompound }) => onChange === 'stored' && (passTo ?? isCompound),
-  )
-    .filter(({ name }) => !isDeepStrictEqual(valueOf(before, name), valueOf(plan, name)))
-    .map(({ key, flag }) => key ?? `--${flag}`);
 }

@@ -1,50 +1,123 @@
 /** Decides which node of a lab each entry of a configuration's `nodes` describes. Pure. */
-import { type LabPlan, type LabRequest, membersOf, type NodeSettings } from '@kubelab/lab/plan';
+import { isDeepStrictEqual } from 'node:util';
+import { UsageError } from '@kubelab/component-base';
+import {
+  type LabPlan,
+  type LabRequest,
+  listNames,
+  type MemberPlan,
+  membersOf,
+  NODE_LISTS,
+  type NodeSettings,
+} from '@kubelab/lab/plan';
 import { CONTROL_PLANE } from '../../core/node-settings.ts';
+
+type Ordered = (NodeSettings | undefined)[];
 
 /**
  * Returns the entries in the order of the lab's nodes, with gaps for the nodes that have none. `names` are
- * those of the existing nodes, and the first `hosts` nodes run the control plane. An entry describes the node
- * that has its name, or else the next node of its role.
+ * those of the existing nodes, with gaps for removed ones, and the first `hosts` nodes run the control plane.
+ * An entry describes the node that has its name, or else the next node of its role. The place of a removed node
+ * goes to an entry with a new name, or to one of the last entries. With `refills`, it goes to the entry at its
+ * position instead.
  */
 export function orderNodes(
   entries: readonly NodeSettings[],
   names: readonly (string | undefined)[],
   hosts: number,
-): (NodeSettings | undefined)[] {
-  const ordered: (NodeSettings | undefined)[] = [];
+  refills = false,
+): Ordered {
+  const ordered: Ordered = [];
   const placeOf = ({ name }: NodeSettings) => (name === undefined ? -1 : names.indexOf(name));
   for (const entry of entries) if (placeOf(entry) >= 0) ordered[placeOf(entry)] = entry;
 
-  let [host, worker] = [0, hosts];
-  for (const entry of entries.filter((each) => placeOf(each) < 0)) {
-    while (ordered[host] !== undefined) host++;
-    while (ordered[worker] !== undefined) worker++;
-    ordered[entry.role === 'control-plane' && host < hosts ? host : worker] = entry;
-  }
+  const others = entries.filter((entry) => placeOf(entry) < 0);
+  const places = Array.from({ length: Math.max(hosts, names.length) + others.length }, (_, at) => at);
+  const free = places.filter((at) => ordered[at] === undefined);
+  const ofHosts = free.filter((at) => at < hosts);
+  const workers = others.filter((entry) => {
+    const at = entry.role === 'control-plane' ? ofHosts.shift() : undefined;
+    if (at !== undefined) ordered[at] = entry;
+    return at === undefined;
+  });
+
+  const existing = free.filter((at) => at >= hosts && names[at] !== undefined);
+  const unused = free.filter((at) => at >= hosts && names[at] === undefined);
+  const unplaced = workers.filter((entry) => {
+    const at =
+      entry.name !== undefined && (unused[0] ?? Infinity) < names.length ? unused.shift() : undefined;
+    if (at !== undefined) ordered[at] = entry;
+    return at === undefined;
+  });
+
+  const rest = [...existing, ...unused].slice(0, unplaced.length);
+  if (refills) rest.sort((a, b) => a - b);
+  for (const [position, at] of rest.entries()) ordered[at] = unplaced[position];
   return Array.from(ordered);
 }
 
-/** Returns the settings of the nodes that run the control plane, and those of the workers. */
+/**
+ * Returns the settings of the nodes that run the control plane, those of the workers, and the number of workers
+ * that the entries ask for.
+ */
 export function nodesOfRequest(
   entries: readonly NodeSettings[] | undefined,
   hosts: number,
   current: LabPlan | undefined,
-): Pick<LabRequest, 'controlPlaneSettings' | 'nodeSettings'> {
+): Pick<LabRequest, 'controlPlaneSettings' | 'nodeSettings'> & { readonly workers?: number } {
   if (entries === undefined) return { nodeSettings: undefined };
 
-  const names: string[] = [];
-  for (const { index, name } of current ? membersOf(current, 'node') : []) names[index - 1] = name;
+  const nodes: (MemberPlan | undefined)[] = [];
+  for (const node of current ? membersOf(current, 'node') : []) nodes[node.index - 1] = node;
   // In a file for kind, only the label shows the role.
   const withRole = (node: NodeSettings): NodeSettings =>
     CONTROL_PLANE in (node.labels ?? {}) ? { ...node, role: 'control-plane' } : node;
-  const ordered = orderNodes(
+  const ordered = clearOrder(
     hosts > 0 && current?.kindCluster ? entries.map(withRole) : entries,
-    names,
+    nodes,
     hosts,
   );
-  const workers = ordered.slice(hosts).map((node) => node ?? {});
+
   // A new control-plane node without an entry gets the default label and taint.
   const ofHosts = ordered.slice(0, hosts).flatMap((node) => node ?? (current ? {} : []));
-  return { controlPlaneSettings: ofHosts, nodeSettings: workers };
+  const added = ordered.filter((entry, at) => at >= hosts && entry !== undefined && nodes[at] === undefined);
+  const kept = nodes.slice(hosts, added.length > 0 ? undefined : ordered.length).filter(Boolean);
+  return {
+    controlPlaneSettings: ofHosts,
+    nodeSettings: ordered.slice(hosts).map((node) => node ?? {}),
+    workers: kept.length + added.length,
+  };
+}
+
+/**
+ * If a file adds nodes after one was removed, it may still have the removed node's entry, or a new one at its
+ * end. Returns the order that leaves the existing nodes as they are, and throws a usage error if neither does.
+ */
+function clearOrder(
+  entries: readonly NodeSettings[],
+  nodes: readonly (MemberPlan | undefined)[],
+  hosts: number,
+): Ordered {
+  const names = Array.from(nodes, (node) => node?.name);
+  const orders = [orderNodes(entries, names, hosts), orderNodes(entries, names, hosts, true)] as const;
+  const isUnclear = (at: number) =>
+    nodes[at] !== undefined && !isDeepStrictEqual(orders[0][at], orders[1][at]);
+  const changes = (entry: NodeSettings | undefined, at: number) =>
+    isUnclear(at) && changesNode(entry ?? {}, nodes[at]?.node ?? {});
+
+  const order = orders.find((each) => !each.some(changes));
+  if (order !== undefined) return order;
+
+  const unclear = listNames(nodes.flatMap((node, at) => (node && isUnclear(at) ? node.name : [])));
+  throw new UsageError(
+    `a node has been removed, so it is unclear which entries of "nodes" describe ${unclear}`,
+    'give each existing node\'s entry its "name"',
+  );
+}
+
+function changesNode(entry: NodeSettings, node: NodeSettings): boolean {
+  // The host port is left out, because the lab may have chosen it.
+  const text = (list: object = {}) =>
+    JSON.stringify(Object.entries(list), (key, value: unknown) => (key === 'hostPort' ? undefined : value));
+  return NODE_LISTS.some((key) => entry[key] !== undefined && text(entry[key]) !== text(node[key]));
 }

@@ -9,6 +9,7 @@ import { hasIpv6 } from '../../core/ip-family.ts';
 import { type MemberPaths, memberCommand } from '../../core/member-command.ts';
 import { holdsNodeState, hostPathOf, type NodeMount } from '../../core/mounts.ts';
 import { findMember, type LabPlan, type MemberPlan, machineName } from '../../core/plan.ts';
+import { desiredState } from '../../core/restarts.ts';
 import type { MemberState } from '../driver.ts';
 import { KEPT_FOLDERS, keptFolders, keptVolumeName, NODE_MANIFESTS } from './kept-folders.ts';
 import { LABELS } from './objects.ts';
@@ -162,8 +163,13 @@ export function containerSpec(
   context: ContainerContext,
 ): { readonly hash: string; readonly words: readonly string[] } {
   const words = containerWords(plan, member, context);
-  const hash = createHash('sha256').update(JSON.stringify(words)).digest('hex').slice(0, 12);
-  return { hash, words: ['--label', `${LABELS.spec}=${hash}`, ...words] };
+  const states = sharingWith(plan, member).map((each) => [each.name, desiredState(plan, each)] as const);
+  // The hash covers the inputs, so that a container is not reused with an outdated label. The settings that
+  // affect a member are in its arguments.
+  const covered = JSON.stringify([words, states.map(([, { inputs }]) => inputs)]);
+  const hash = createHash('sha256').update(covered).digest('hex').slice(0, 12);
+  const startedWith = `${LABELS.startedWith}=${JSON.stringify(Object.fromEntries(states))}`;
+  return { hash, words: ['--label', `${LABELS.spec}=${hash}`, '--label', startedWith, ...words] };
 }
 
 function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {

@@ -4,11 +4,13 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
+import { attempt } from '@kubelab/component-base/errors';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { controlPlaneNodes, hostedBy } from '../../core/control-plane-pods.ts';
 import { describeLab } from '../../core/description.ts';
 import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
+import type { StartedWith } from '../../core/restarts.ts';
 import { takeBriefLock } from '../../folder/locks.ts';
 import { certifyAddresses } from '../../folder/pki.ts';
 import { rotateLogs } from '../../processes/rotate-logs.ts';
@@ -68,7 +70,7 @@ import {
   restoreEtcdArchives,
   settleReplacements,
 } from './replace-node.ts';
-import { copyIntoVolume, holdContainers, placesInContainers } from './saves.ts';
+import { copyIntoVolume, holdContainers, placesInContainers, signalControllers } from './saves.ts';
 import { onlyLinesOf, sharingWith } from './shared-container.ts';
 import { addMountPoints, hostedProcesses, killHosted, placeManifest, signalHosted } from './static-pods.ts';
 
@@ -170,6 +172,13 @@ export class DockerDriver implements Driver {
     // Hold the lock until every start has ended. The next line reports a failure.
     await Promise.allSettled(starts);
     await Promise.all(starts);
+
+    // In a container that they share with other members, the controllers may be held while it runs.
+    const shared = members.find(
+      ({ kind, process }) => kind === 'controller-manager' && process !== undefined,
+    );
+    if (shared !== undefined && containers.get(shared.name)?.state === 'running')
+      await signalControllers(containerName(plan, shared), 'start');
   }
 
   async stop(lab: DriverLab, member: MemberPlan): Promise<void> {
@@ -493,11 +502,12 @@ async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
   const ids = list.split('\n').filter(Boolean);
   const label = (name: string) => `{{index .Config.Labels "${name}"}}`;
   const member = label(plan.compose === undefined ? LABELS.member : COMPOSE_LABELS.service);
-  const format = `{{.Id}} {{.State.Status}} {{.State.Pid}} {{.Name}} {{.RestartCount}} ${member} ${label(LABELS.spec)}`;
-  const containers = (await inspectContainers(ids, format)).map((line): Container => {
-    const [id = '', state = '', pid = '0', name = '', restarts = '0', member = '', spec = ''] =
+  const labels = [member, label(LABELS.spec), label(LABELS.startedWith)].join(' ');
+  const format = `{{.Id}} {{.State.Status}} {{.State.Pid}} {{.Name}} {{.RestartCount}} ${labels}`;
+  const containers = (await inspectContainers(ids, format)).map((line) => {
+    const [id = '', state = '', pid = '0', name = '', restarts = '0', member = '', spec = '', ...json] =
       line.split(' ');
-    return {
+    const container: Container = {
       id,
       member,
       spec,
@@ -506,16 +516,17 @@ async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
       container: name.replace(/^\//, ''),
       restarts: Number(restarts),
     };
+    return { container, states: attempt(() => JSON.parse(json.join(' ')) as Record<string, StartedWith>) };
   });
   return new Map(
-    containers.flatMap((container) => {
+    containers.flatMap(({ container, states }) => {
       if (isTransient(container.container ?? '')) return [];
       const sharing = plan.members
         .filter(({ process }) => process === container.member)
         .map(({ name }) => name);
       return (sharing.length === 0 ? [container.member] : sharing).map((member) => [
         member,
-        { ...container, member },
+        { ...container, member, startedWith: states?.[member] },
       ]);
     }),
   );

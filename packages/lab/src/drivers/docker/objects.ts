@@ -19,9 +19,10 @@ export const LABELS = {
   lab: 'kubelab.lab',
   folder: 'kubelab.folder',
   id: 'kubelab.id',
-  /** These two labels are set only on containers: the member's name, and a hash of the container's arguments. */
+  /** These labels are set only on containers: the member's name, a hash of its arguments, and its settings. */
   member: 'kubelab.member',
   spec: 'kubelab.spec',
+  startedWith: 'kubelab.started-with',
   /** On control-plane nodes: the members that run there as static pods. */
   hosted: 'kubelab.hosted',
   /** An additional network that the container is connected to, besides the lab's network. */

@@ -40,14 +40,12 @@ export async function holdContainers(
 ): Promise<() => Promise<void>> {
   const [first] = containers;
   if (first === undefined) return () => Promise.resolve();
-  // Send the signal with `docker exec`, because `docker kill --signal` would disable the restart policy.
-  const signal = (name: string) => docker('exec', first, 'sh', '-c', `kill -s ${name.slice('SIG'.length)} 1`);
   const release = async () => {
     await Promise.all(
-      isShared ? [signal(CONTROLLER_SIGNALS.start)] : containers.map((one) => docker('start', one)),
+      isShared ? [signalControllers(first, 'start')] : containers.map((one) => docker('start', one)),
     );
   };
-  if (isShared) return signal(CONTROLLER_SIGNALS.kill).then(() => release);
+  if (isShared) return signalControllers(first, 'kill').then(() => release);
   const kills = await Promise.allSettled(
     containers.map((one) => docker('kill', one).catch(failingWith(NOT_RUNNING))),
   );
@@ -55,6 +53,12 @@ export async function holdContainers(
   if (failed === undefined) return release;
   await release();
   throw failed.reason;
+}
+
+/** Kills or starts the controller manager and the scheduler in a container that they share with other members. */
+export async function signalControllers(container: string, order: 'kill' | 'start'): Promise<void> {
+  // Send the signal with `docker exec`, because `docker kill --signal` would disable the restart policy.
+  await docker('exec', container, 'sh', '-c', `kill -s ${CONTROLLER_SIGNALS[order].slice('SIG'.length)} 1`);
 }
 
 /** Replaces the data of a stopped etcd container with the `member` subfolder of `folder`. */

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { testPlan } from '../testing/plans.ts';
+import type { LabPlan } from './plan.ts';
+import { desiredState, planRestarts } from './restarts.ts';
+
+const LAB = testPlan({ nodes: 2, apiservers: 2 });
+
+const startedWith = (plan: LabPlan) =>
+  new Map(plan.members.map((member) => [member.name, desiredState(plan, member)]));
+const restarts = (plan: LabPlan, actual = startedWith(LAB)) =>
+  planRestarts(plan, actual).restarts.map(({ member, changes }) => `${member.name} ${changes.join()}`);
+
+test('RESTART-1 a setting restarts only the members that it affects', () => {
+  assert.deepEqual(restarts(LAB), []);
+  assert.deepEqual(restarts({ ...LAB, proxyMode: 'iptables' }), [
+    'node-1 --proxy-mode',
+    'node-2 --proxy-mode',
+  ]);
+  assert.deepEqual(restarts({ ...LAB, certSans: ['a.example'] }), [
+    'apiserver-1 API address',
+    'apiserver-2 API address',
+    'lb-1 API address',
+  ]);
+  assert.deepEqual(restarts({ ...LAB, addons: { metrics: true } }), []);
+});
+
+test('RESTART-1 more nodes and API servers restart nothing, unless the lab gets other timings', () => {
+  assert.deepEqual(restarts(testPlan({ nodes: 5, apiservers: 3 })), []);
+
+  const hollow = (nodes: number) => testPlan({ driver: 'hollow', timings: 'lab', nodes });
+  assert.match(restarts(hollow(101), startedWith(hollow(2))).join('\n'), /^node-2 timings/m);
+});
+
+test('after an interrupted change, only the remaining members restart, also if the change is taken back', () => {
+  const plan: LabPlan = { ...LAB, extraArgs: { apiserver: { 'event-ttl': '9m' } } };
+  const actual = new Map([
+    ...startedWith(LAB),
+    ...[...startedWith(plan)].filter(([name]) => name === 'apiserver-1'),
+  ]);
+
+  assert.deepEqual(restarts(plan, actual), ['apiserver-2 --event-ttl']);
+  assert.deepEqual(restarts(LAB, actual), ['apiserver-1 --event-ttl']);
+});
+
+test('a setting that waits for the next start is reported for as long as a member lacks it', () => {
+  const plan = { ...LAB, historyMs: 60_000, registries: { mirrors: ['https://mirror.example'] } };
+  assert.deepEqual(planRestarts(plan, startedWith(LAB)), {
+    restarts: [],
+    postponed: ['--history', 'registries'],
+  });
+  assert.deepEqual(planRestarts(plan, startedWith(plan)).postponed, []);
+  assert.deepEqual(planRestarts(plan, new Map()).postponed, []);
+});
+
+test("a member's record does not contain the password of a proxy", () => {
+  const plan = { ...LAB, registries: { httpsProxy: 'http://ada:secret@proxy.example:3128' } };
+  const text = JSON.stringify([...startedWith(plan)]);
+  assert.match(text, /proxy\.example/);
+  assert.doesNotMatch(text, /secret/);
+});

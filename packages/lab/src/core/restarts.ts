@@ -1,0 +1,143 @@
+/**
+ * Decides which members of a lab have to restart. Like a controller's `plan.ts`, it compares the desired state
+ * with the actual state, and does not know how they came to differ. Pure.
+ * Invariants
+ *   RESTART-1  a member restarts only if a setting that it was started with differs, and affects it
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { componentMounts } from './component-files.ts';
+import { describeLab } from './description.ts';
+import { memberCommand } from './member-command.ts';
+import { type LabPlan, type MemberPlan, membersOf } from './plan.ts';
+import { clocksOfLab } from './timings.ts';
+import { SETTING_LIST } from './up-settings.ts';
+
+type Values = Readonly<Record<string, unknown>>;
+
+/**
+ * What a member was started with. The supervisor keeps it with the process, and the container engine as a label.
+ * It holds settings instead of the command line, because that also varies with the version of kubelab and with
+ * the other members, and neither is a reason to restart.
+ */
+export interface StartedWith {
+  /** The fields of the plan that `up` can change, and from which command lines are made. */
+  readonly settings: Values;
+  /** What else this member reads only when it starts, by the name that messages use. */
+  readonly inputs: Values;
+}
+
+export interface Restart {
+  readonly member: MemberPlan;
+  /** What differs, such as `--proxy-mode` or `mounts`. */
+  readonly changes: readonly string[];
+}
+
+export interface RestartPlan {
+  readonly restarts: readonly Restart[];
+  /** The settings that differ too, but wait until the user restarts the members. */
+  readonly postponed: readonly string[];
+}
+
+/** Returns the restarts that bring the running members in `actual` to the state that the lab's plan describes. */
+export function planRestarts(plan: LabPlan, actual: ReadonlyMap<string, StartedWith>): RestartPlan {
+  const restarts: Restart[] = [];
+  const postponed = new Set<string>();
+
+  for (const member of plan.members) {
+    const has = actual.get(member.name);
+    const wants = desiredState(plan, member);
+    if (has === undefined || isDeepStrictEqual(has, wants)) continue;
+
+    const changes = differences(plan, member, has, (name) => !POSTPONED.has(name));
+    if (changes.length > 0) restarts.push({ member, changes });
+    else
+      for (const [name, title] of POSTPONED)
+        if (differences(plan, member, has, (each) => each === name).length > 0) postponed.add(title);
+  }
+
+  return { restarts, postponed: [...postponed] };
+}
+
+/** The settings that take effect at a member's next start, with the names that users know them by. */
+const POSTPONED: ReadonlyMap<string, string> = new Map(
+  SETTING_LIST.filter(
+    ({ onChange, passTo, isCompound }) => onChange === 'stored' && (passTo ?? isCompound),
+  ).map(({ name, key, flag }) => [name, key ?? `--${flag}`]),
+);
+
+const FIELDS = [
+  ...SETTING_LIST.filter(({ onChange }) => onChange === 'restarts').map(({ name }) => name),
+  ...[...POSTPONED.keys()].filter((name) => name !== 'registries'),
+  'extraArgs',
+  'componentMounts',
+  'clusterCidr',
+];
+
+/** Returns what a member gets if it is started now. */
+export function desiredState(plan: LabPlan, member: MemberPlan): StartedWith {
+  const settings = Object.fromEntries(FIELDS.map((name) => [name, plan[name as keyof LabPlan]]));
+  // The result is compared with copies that were stored as JSON, which has no `undefined`.
+  return JSON.parse(JSON.stringify({ settings, inputs: inputsOf(plan, member) })) as StartedWith;
+}
+
+function inputsOf(plan: LabPlan, { kind, published, node = {} }: MemberPlan): Values {
+  const { hasContainers, balancerForwardsNodePorts } = describeLab(plan);
+  const address = { 'API address': [plan.listen, plan.certSans] };
+  // A lab gets slower timings when it grows, and the nodes and the control plane have to agree on them.
+  const timings = { timings: clocksOfLab(plan).nodeLease };
+  // A proxy's password is left out, because others can read a container's labels.
+  const registries = JSON.stringify(plan.registries ?? {}).replaceAll(/\/\/[^/"]*@/g, '//');
+  const files = { mounts: componentMounts(plan, kind) };
+
+  switch (kind) {
+    case 'node': {
+      const { mounts = [], ports = [] } = node;
+      if (!hasContainers) return timings;
+      return { ...timings, registries, mounts, ports: balancerForwardsNodePorts ? [] : ports };
+    }
+    case 'lb': {
+      const nodes = balancerForwardsNodePorts ? membersOf(plan, 'node') : [];
+      const forwards = nodes.flatMap(({ name, node }) => (node?.ports ?? []).map((port) => [name, port]));
+      return { ...address, ports: [published, forwards] };
+    }
+    case 'apiserver':
+      return { ...address, ...timings, ...files };
+    case 'scheduler':
+    case 'controller-manager':
+      return { ...timings, ...files };
+    case 'etcd':
+    case 'addons':
+      return files;
+    case 'images':
+      return { registries, ports: published };
+    case 'dashboard':
+      return { ports: membersOf(plan, 'lb')[0]?.published };
+  }
+}
+
+/** Returns the flags and inputs of a member that differ because of the selected settings. */
+function differences(
+  plan: LabPlan,
+  member: MemberPlan,
+  has: StartedWith,
+  isSelected: (name: string) => boolean,
+): string[] {
+  const wants = desiredState(plan, member);
+  const differing = (actual: Values, desired: Values) =>
+    Object.keys({ ...actual, ...desired }).filter(
+      (name) => isSelected(name) && !isDeepStrictEqual(actual[name], desired[name]),
+    );
+  // An input that an earlier version did not record is unknown, and does not count as changed.
+  const inputs = differing(has.inputs, wants.inputs).filter(
+    (name) => name in has.inputs && name in wants.inputs,
+  );
+  const settings = differing(has.settings, wants.settings);
+  if (settings.length === 0) return inputs;
+
+  const wordsWith = (values: object) =>
+    new Set(memberCommand({ ...plan, ...values }, member, { config: '', data: '' }));
+  const actual = wordsWith(Object.fromEntries(settings.map((name) => [name, has.settings[name]])));
+  const words = [...wordsWith({}).symmetricDifference(actual)];
+  const flags = words.map((word) => /^--[^=]+/.exec(word)?.[0] ?? 'program');
+  return [...inputs, ...(flags.includes('program') ? ['program'] : new Set(flags))];
+}
