@@ -1,3 +1,4 @@
+import { ClusterRoleBinding } from '@kubelab/api';
 import { type Clock, type Logger, Metrics, must, type Random } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { admitConnection } from './admission/connection.ts';
@@ -259,7 +260,7 @@ export class ApiServer {
     await run(() =>
       ensureAll(objects, [
         ...wantedBasics(this.#parts),
-        ...wantedPolicy(this.lookup),
+        ...wantedPolicy(this.lookup.get(ClusterRoleBinding, 'system:discovery')),
         wantedAuthentication(this.authorities, this.#parts),
       ]),
     );

@@ -85,8 +85,9 @@ async function addMissingParts(objects: Objects, one: Wanted): Promise<void> {
   });
 }
 
-function prepared<T extends KubeObject>(
-  objects: Objects,
+/** Returns the object as it is first stored. */
+export function prepared<T extends KubeObject>(
+  objects: Pick<Objects, 'clock' | 'random'>,
   { resource, object }: Pick<Wanted<T>, 'resource' | 'object'>,
 ): T {
   const fresh = structuredClone(object);

@@ -14,7 +14,6 @@ import { type BootstrapRole, group } from '../authz/policy/rule.ts';
 import { RBAC_GROUP } from '../authz/rbac.ts';
 import { uncovered } from '../authz/rules.ts';
 import { GROUP_MASTERS } from '../core/user.ts';
-import type { Lookup } from '../objects/lookup.ts';
 import { wanted, type Wanted } from './ensure.ts';
 
 const BOOTSTRAPPING_LABEL = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };
@@ -26,9 +25,9 @@ type BindingLike = KubeObject & { roleRef: RoleRef; subjects?: Subject[] };
 
 /**
  * Returns the bootstrap roles and bindings. When one of them already exists in the cluster, bootstrapping adds its missing rules or
- * subjects and removes nothing.
+ * subjects and removes nothing. `discovery` is the stored binding `system:discovery`.
  */
-export function wantedPolicy(lookup: Lookup): Wanted[] {
+export function wantedPolicy(discovery: ClusterRoleBinding | undefined): Wanted[] {
   const list: Wanted[] = [];
   for (const role of bootstrapRoles) {
     list.push(wanted<RoleLike>(ClusterRole, clusterRole(role), completeRole));
@@ -36,7 +35,7 @@ export function wantedPolicy(lookup: Lookup): Wanted[] {
     if (subjects === undefined) continue;
     const roleRef = { apiGroup: RBAC_GROUP, kind: 'ClusterRole', name: role.name };
     const bound = binding('ClusterRoleBinding', role.name, roleRef, subjects);
-    const first = role.name === 'system:public-info-viewer' ? likeDiscovery(bound, lookup) : bound;
+    const first = role.name === 'system:public-info-viewer' ? likeDiscovery(bound, discovery) : bound;
     list.push(wanted<BindingLike>(ClusterRoleBinding, first, (stored) => completeBinding(stored, bound)));
   }
   for (const { namespace, name, rules, subjects } of namespaceRoles) {
@@ -49,8 +48,7 @@ export function wantedPolicy(lookup: Lookup): Wanted[] {
 }
 
 /** The binding was split off from `system:discovery`, so it inherits any restrictions that an administrator has made there. */
-function likeDiscovery(bound: BindingLike, lookup: Lookup): BindingLike {
-  const discovery = lookup.get(ClusterRoleBinding, 'system:discovery');
+function likeDiscovery(bound: BindingLike, discovery: ClusterRoleBinding | undefined): BindingLike {
   if (discovery === undefined) return bound;
   const { labels, annotations } = discovery.metadata;
   return {

@@ -99,7 +99,7 @@ async function install(client: KubeClient, lab: DriverLab): Promise<void> {
 }
 
 /** Applies a changed `--proxy-mode` or `--ipvs-scheduler`. Returns true if that replaces kube-proxy's pods. */
-async function updateProxy(client: KubeClient, plan: LabPlan): Promise<boolean> {
+export async function updateProxy(client: KubeClient, plan: LabPlan): Promise<boolean> {
   const proxy = { namespace: NAMESPACE, name: 'kube-proxy' };
   const config = await client.get(ConfigMap, proxy).catch(ignoring('NotFound'));
   const patch = config && proxyOptionsPatch(plan, config);

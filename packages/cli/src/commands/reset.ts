@@ -41,10 +41,7 @@ export const reset = defineCommand({
       restartsPods: flags['restart-pods'],
       waitMs: flags.wait,
       undo: flags['no-undo'] ? undefined : { onFailure, tell: warn },
-      onStart: () =>
-        exitOnInterrupt(
-          `the lab may be partly reset, with its controllers down; run ${command(name)} to finish`,
-        ),
+      onStart: () => exitOnInterrupt(`the lab may be partly reset; run ${command(name)} to finish`),
       onRepair: warn,
     };
     const outcome = await resetToSave(flags.name, options, terminalReporter());

@@ -1,5 +1,6 @@
-import { UsageError } from '@kubelab/component-base';
+import { errorMessage, UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab } from '@kubelab/lab';
+import { hasIngressOff, runsInPods } from '@kubelab/lab/plan';
 import {
   FIRST_READY,
   labSite,
@@ -10,6 +11,9 @@ import {
   takeTurn,
   type UndoOptions,
 } from '@kubelab/lab/saves';
+import { adminClient } from '../cluster/clients.ts';
+import { awaitFinisher, startIfInterrupted } from '../cluster/finisher.ts';
+import { isInstalledKey, withInstalledObjects } from '../cluster/installed-objects.ts';
 import type { Reporter } from '../reporter.ts';
 
 export const RESET_MS = 180_000;
@@ -47,11 +51,37 @@ export async function resetToSave(name: string, options: ResetOptions, { warn }:
       'the save name is empty',
       `to return to the initial state, run "kubelab reset ${FIRST_READY}"`,
     );
-  const { saves } = labSite(await openLab(name));
+  const opened = await openLab(name);
+  const { saves } = labSite(opened);
+  await awaitFinisher(opened.folder, warn);
   await using _turn = await takeTurn(saves.path, () => warn(WAITING));
   // Open the lab again, because another reset may have changed the plan in the meantime.
   const lab = await openLab(name);
   const save = await saves.read(options.save);
   options.onStart?.();
-  return await resetLab(lab, save, { restartsPods, waitMs, undo, tell: onRepair });
+
+  const outcome = await resetLab(lab, save, {
+    restartsPods,
+    waitMs,
+    undo,
+    tell: onRepair,
+    completion: { needs: isInstalledKey, complete: (saved, live) => withInstalledObjects(lab, saved, live) },
+    onHold: (members) => startIfInterrupted(lab.folder, members),
+  });
+  await reapplySettings(lab).catch((error: unknown) =>
+    warn(`warning: could not apply the lab's settings to the restored add-ons: ${errorMessage(error)}`),
+  );
+  return outcome;
+}
+
+/** A reset keeps the lab's settings, but the save may be from before an add-on was turned off or reconfigured. */
+async function reapplySettings(lab: OpenLab): Promise<void> {
+  const { plan } = lab;
+  const hasProxyOptions = runsInPods(plan, 'kube-proxy') && plan.proxyMode !== undefined;
+  if (!hasIngressOff(plan) && !hasProxyOptions) return;
+
+  using client = await adminClient(lab);
+  if (hasIngressOff(plan))
+    await (await import('../addons/turn-off.ts')).removeAddonObjects(client, plan.addons ?? {});
+  if (hasProxyOptions) await (await import('../addons/install.ts')).updateProxy(client, plan);
 }

@@ -1,4 +1,5 @@
 /** Saves and resets. */
+export { objectOf, type Objects, valueOf } from '../saves/core/objects.ts';
 export { goBack } from '../saves/go-back.ts';
 export { labSite } from '../saves/lab-site.ts';
 export { isTurnTaken, takeTurn } from '../saves/lock.ts';

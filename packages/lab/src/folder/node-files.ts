@@ -112,8 +112,11 @@ export function engineSettings(
 const MARKS_FILE = 'node-marks.json';
 
 /** Records the nodes' labels and taints, so that saves can include them and a deleted Node gets them back when it registers again. */
-export async function recordMarks({ folder, plan }: DriverLab): Promise<void> {
-  const marks = membersOf(plan, 'node').map((member) => [member.name, marksOf(plan, member)]);
+export async function recordMarks(
+  { folder, plan }: DriverLab,
+  kept: Readonly<Record<string, NodeMarks>> = {},
+): Promise<void> {
+  const marks = membersOf(plan, 'node').map((node) => [node.name, kept[node.name] ?? marksOf(plan, node)]);
   await replaceFile(join(folder.images, MARKS_FILE), JSON.stringify(Object.fromEntries(marks)));
 }
 

@@ -1,7 +1,9 @@
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { describeLab, requireCapability } from '../core/description.ts';
-import { MEMBER_KINDS, membersOf } from '../core/plan.ts';
-import { writeNodeFiles } from '../folder/node-files.ts';
+import { describeMarksChange, marksOf, withMarks } from '../core/node-marks.ts';
+import { MEMBER_KINDS, type MemberPlan, membersOf } from '../core/plan.ts';
+import type { NodeSettings } from '../core/settings.ts';
+import { recordedMarks, writeNodeFiles } from '../folder/node-files.ts';
 import { completePki } from '../folder/pki.ts';
 import { gatewayAccess } from '../folder/store-access.ts';
 import { type OpenLab, setDown } from '../open.ts';
@@ -12,24 +14,38 @@ import { SaveFolder } from './save-folder.ts';
 import type { Revived, Site } from './site.ts';
 
 /** Returns the `Site` for a lab whose plan is known. Throws a usage error if the lab cannot be saved. */
-export function labSite(lab: OpenLab): Site {
+export function labSite(
+  lab: OpenLab,
+  onHold?: (members: readonly MemberPlan[]) => Promise<Disposable | undefined>,
+): Site {
   const { plan, driver } = lab;
   requireCapability(plan, 'canBeSaved');
   return {
     saves: new SaveFolder(lab.folder.images),
     access: () => gatewayAccess(lab),
-    nodes: () =>
-      Promise.resolve(Object.fromEntries(membersOf(plan, 'node').map(({ name, node = {} }) => [name, node]))),
+    nodes: () => appliedSettings(lab),
     places: () => driver.volumePlaces(lab),
     configurations: () => configurationsOf(lab),
     cnis: () => cnisOf(lab),
     revive: (except = []) => revive(lab, except),
-    hold: (kinds) =>
-      driver.hold(
-        lab,
-        plan.members.filter(({ kind }) => kinds.includes(kind)),
-      ),
+    async hold(kinds) {
+      const members = plan.members.filter(({ kind }) => kinds.includes(kind));
+      const guard = await onHold?.(members);
+      const release = await driver.hold(lab, members);
+      return () => release().finally(() => guard?.[Symbol.dispose]());
+    },
   };
+}
+
+/** Returns the nodes' settings with the labels and taints that they have got. After an interrupted `up`, the plan has others. */
+async function appliedSettings({ folder, plan }: OpenLab): Promise<Record<string, NodeSettings>> {
+  const applied = new Map(Object.entries(await recordedMarks(folder.images)));
+  const settingsOf = (member: MemberPlan) => {
+    const marks = applied.get(member.name);
+    const isApplied = marks === undefined || describeMarksChange(marks, marksOf(plan, member)) === '';
+    return isApplied ? (member.node ?? {}) : withMarks(member.node, marks);
+  };
+  return Object.fromEntries(membersOf(plan, 'node').map((member) => [member.name, settingsOf(member)]));
 }
 
 async function revive(lab: OpenLab, except: readonly string[]): Promise<Revived[]> {

@@ -11,7 +11,7 @@ import { describeLab } from '../core/description.ts';
 import type { MemberPlan } from '../core/plan.ts';
 import type { OpenLab } from '../drivers/driver.ts';
 import { VolumeRestore } from './claim-files.ts';
-import { nodeOf, NODES } from './core/objects.ts';
+import { nodeOf, NODES, type Objects } from './core/objects.ts';
 import { labSite } from './lab-site.ts';
 import { changedCnis, restoreCnis } from './node-cni.ts';
 import { changedNodes, restoreConfigurations } from './node-configuration.ts';
@@ -20,12 +20,13 @@ import { Reset, type ResetOptions, type ResetOutcome } from './reset.ts';
 import type { Save } from './save-folder.ts';
 import {
   laterNodes,
-  recordSavedMarks,
   removedNodes,
+  restoreMarks,
   withoutLaterNodes,
   withRemovedNodes,
 } from './saved-nodes.ts';
 import type { Revived } from './site.ts';
+import { StoreCopy } from './store-copy.ts';
 import { StoreGateway, StoreRefusal } from './store-gateway.ts';
 import { type UndoOptions, withUndo } from './undo.ts';
 
@@ -33,6 +34,13 @@ export interface ResetLabOptions extends Pick<ResetOptions, 'restartsPods' | 'wa
   readonly tell: (line: string) => void;
   /** If absent, the current state is not saved first. */
   readonly undo?: UndoOptions | undefined;
+  /** Adds to the saved objects. `live` has the values of the keys that `needs` selects, if etcd works. */
+  readonly completion?: {
+    needs(this: void, key: string): boolean;
+    complete(saved: Objects, live: Objects): Promise<Objects>;
+  };
+  /** Called before these members are killed. The result is disposed after they have been started again. */
+  readonly onHold?: (members: readonly MemberPlan[]) => Promise<Disposable | undefined>;
 }
 
 /**
@@ -42,10 +50,10 @@ export interface ResetLabOptions extends Pick<ResetOptions, 'restartsPods' | 'wa
 export async function resetLab(
   opened: OpenLab,
   save: Save,
-  { tell, undo, ...options }: ResetLabOptions,
+  { tell, undo, completion, onHold, ...options }: ResetLabOptions,
 ): Promise<ResetOutcome & { readonly undo: string | undefined }> {
   const site = labSite(opened);
-  const saved = await site.saves.objectsOf(save);
+  let saved = await site.saves.objectsOf(save);
   const sinceMs = Date.now();
   let lab = opened;
   // Nodes that were added after the save are about to be removed, so it does not matter whether they can start.
@@ -88,7 +96,7 @@ export async function resetLab(
     }
     const reset = new Reset({
       ...options,
-      site: labSite(lab),
+      site: labSite(lab, onHold),
       store,
       saved,
       files,
@@ -111,7 +119,14 @@ export async function resetLab(
   // Check etcd now if no node's configuration was edited, or if the current state has to be saved for an undo. Otherwise check it after the
   // configuration is restored, because the edit may be the reason that etcd is down.
   const edited = await changedNodes(lab, save.configurations);
-  let fault = edited.length > 0 && undo === undefined ? undefined : await findEtcdProblem(lab, store);
+  const checksNow = edited.length === 0 || undo !== undefined;
+  let fault = checksNow ? await findEtcdProblem(lab, store) : undefined;
+  if (completion !== undefined) {
+    const live =
+      checksNow && fault === undefined ? await new StoreCopy(store, completion.needs).read() : new Map();
+    saved = await completion.complete(saved, live);
+  }
+
   const changesMore =
     changed.length + later.length + removedNodes(lab, save).length + edited.length + cnis.size > 0;
   return await withUndo(site, { name: save.name, objects: saved, changesMore }, undo, async () => {
@@ -128,7 +143,7 @@ export async function resetLab(
       await renew(error.message);
       return putBack();
     });
-    await recordSavedMarks(lab, save);
+    await restoreMarks(lab, save);
     await apiAnswers(lab, options.waitMs);
     await forgetDiscovery(lab.folder.kubeconfig).catch((error: unknown) =>
       tell(`could not clear kubectl's discovery cache: ${errorMessage(error)}`),

@@ -1,5 +1,7 @@
 /** Adds and removes nodes so that a lab has the same nodes as a save. */
+import { isDeepStrictEqual } from 'node:util';
 import { describeLab } from '../core/description.ts';
+import { withMarks } from '../core/node-marks.ts';
 import { nodeNumber } from '../core/node-names.ts';
 import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
 import { planMember, requestOf } from '../core/planning.ts';
@@ -7,7 +9,7 @@ import { sharedProcessOf } from '../core/shared-processes.ts';
 import type { OpenLab } from '../drivers/driver.ts';
 import { claimPlan } from '../folder/allocate.ts';
 import { claimOf, writeClaim } from '../folder/claims.ts';
-import { recordMarks } from '../folder/node-files.ts';
+import { recordedMarks, recordMarks } from '../folder/node-files.ts';
 import { inTurns } from '../operate.ts';
 import type { Save } from './save-folder.ts';
 
@@ -59,11 +61,18 @@ export async function withRemovedNodes(lab: OpenLab, save: Save): Promise<OpenLa
   return withPlan(lab, next);
 }
 
-/** Records that the Nodes have the save's labels and taints, so that the next start applies later changes of the plan again. */
-export async function recordSavedMarks({ folder, plan }: OpenLab, save: Save): Promise<void> {
+/** Gives the plan the save's labels and taints, which the Nodes have again, so that `up` does not change them back. */
+export async function restoreMarks({ folder, plan }: OpenLab, save: Save): Promise<void> {
   if (!describeLab(plan).managesMembers) return;
-  const members = membersOf(plan, 'node').map((member) => ({ ...member, node: save.nodes[member.name] }));
-  await recordMarks({ folder, plan: { ...plan, members } });
+
+  const restored = (member: MemberPlan): MemberPlan => {
+    const saved = member.kind === 'node' ? save.nodes[member.name] : undefined;
+    if (saved === undefined || (member.node === undefined && Object.keys(saved).length === 0)) return member;
+    return { ...member, node: withMarks(member.node, saved) };
+  };
+  const next = { ...plan, members: plan.members.map(restored) };
+  if (!isDeepStrictEqual(next, plan)) await folder.update((state) => ({ ...state, plan: next }));
+  await recordMarks({ folder, plan: next });
 }
 
 function takeNumber(taken: Set<number | undefined>): number {
@@ -84,7 +93,8 @@ export async function withPlan(
     plan,
     down: latest.down.filter(staysDown),
   }));
-  await recordMarks({ folder: lab.folder, plan });
+  // An interrupted `up` may not have applied the plan's labels and taints yet.
+  await recordMarks({ folder: lab.folder, plan }, await recordedMarks(lab.folder.images));
   await writeClaim(claimOf(lab.folder.path, plan));
   return { ...lab, state, plan };
 }

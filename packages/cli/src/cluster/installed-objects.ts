@@ -1,0 +1,69 @@
+/**
+ * A save can be older than this version of kubelab, or than the lab's settings. A reset must not take back the
+ * objects that they install when the lab starts.
+ */
+import { realClock, realRandom } from '@kubelab/component-base';
+import type { OpenLab } from '@kubelab/lab';
+import { hasAddon } from '@kubelab/lab/plan';
+import { objectOf, type Objects, valueOf } from '@kubelab/lab/saves';
+
+const RBAC = ['clusterroles', 'clusterrolebindings', 'roles', 'rolebindings'].map(
+  (name) => `/registry/${name}/`,
+);
+const INGRESS_CLASS = '/registry/ingressclasses/kubelab';
+const CREATED_AT_START = [
+  '/registry/configmaps/kube-public/cluster-info',
+  '/registry/configmaps/kube-public/local-registry-hosting',
+  '/registry/roles/kube-public/kubelab:cluster-info',
+  '/registry/rolebindings/kube-public/kubelab:cluster-info',
+];
+const TOKEN_TRACKING =
+  '/registry/configmaps/kube-system/kube-apiserver-legacy-service-account-token-tracking';
+
+/** Selects the objects in etcd that `withInstalledObjects` needs. */
+export function isInstalledKey(key: string): boolean {
+  return isRbac(key) || [...CREATED_AT_START, INGRESS_CLASS, TOKEN_TRACKING].includes(key);
+}
+
+/**
+ * Adds to the saved objects what a start of the lab would add. It prefers the `live` objects to new ones, so that
+ * a repeated reset changes nothing.
+ */
+export async function withInstalledObjects(
+  { plan }: Pick<OpenLab, 'plan'>,
+  saved: Objects,
+  live: Objects,
+): Promise<Objects> {
+  const all = new Map(saved);
+  // The label tells these from a user's objects with the same names.
+  const isOwn = (key: string) =>
+    objectOf(live.get(key))?.metadata.labels?.['kubernetes.io/bootstrapping'] === 'true';
+  const kept = [
+    ...CREATED_AT_START.filter(isOwn),
+    TOKEN_TRACKING,
+    ...(hasAddon(plan, 'ingress') ? [INGRESS_CLASS] : []),
+  ];
+  for (const key of kept) {
+    const stored = saved.get(key) ?? live.get(key);
+    if (stored !== undefined) all.set(key, { value: stored.value });
+  }
+
+  // The API server has reconciled the live roles, so the policy is loaded only if the saved ones differ.
+  const keys = [...all.keys(), ...live.keys()].filter(isRbac);
+  if (keys.every((key) => all.get(key)?.value === live.get(key)?.value)) return all;
+
+  const { reconciledPolicy } = await import('@kubelab/apiserver/saved-policy');
+  const storedAt = (key: string) => saved.get(key) ?? live.get(key);
+  const policy = reconciledPolicy((key) => objectOf(storedAt(key)), { clock: realClock, random: realRandom });
+  for (const [key, object] of policy) {
+    const stored = storedAt(key);
+    // An encrypted object cannot be read, and stays as it is.
+    const isKept = stored !== undefined && [object, undefined].includes(objectOf(stored));
+    all.set(key, { value: isKept ? stored.value : valueOf(object) });
+  }
+  return all;
+}
+
+function isRbac(key: string): boolean {
+  return RBAC.some((prefix) => key.startsWith(prefix));
+}
