@@ -35,7 +35,7 @@ function actualStates({ startedWith = {} }: LabState, states: States): Map<strin
  * Stores a changed plan. Static pods and the members that an earlier version started do not report what they were
  * started with, so the same write records that for them.
  */
-export async function storePlan(lab: OpenLab, plan: LabPlan, down = lab.state.down): Promise<OpenLab> {
+export async function storePlan(lab: OpenLab, plan: LabPlan, down?: readonly string[]): Promise<OpenLab> {
   const isSame = isDeepStrictEqual(JSON.parse(JSON.stringify(plan)), lab.plan);
   const states: States = isSame ? new Map() : await lab.driver.status(lab);
   const silent = lab.plan.members.filter(({ name }) => {
@@ -47,7 +47,7 @@ export async function storePlan(lab: OpenLab, plan: LabPlan, down = lab.state.do
   const state = await lab.folder.update((latest) => ({
     ...latest,
     plan,
-    down,
+    down: down ?? latest.down,
     ...(silent.length > 0 && { startedWith: { ...assumed, ...latest.startedWith } }),
   }));
   return { ...lab, state, plan };

@@ -202,13 +202,15 @@ function startSteps(
   const { addons = {} } = plan;
   const hasOwnCni = plan.cni === 'none';
   const { managesMembers, hasEmbeddedEtcd, hasBuiltInRoles, hasBuiltInCni, canBeSaved } = describeLab(plan);
-  const start = (members: readonly MemberPlan[]) =>
-    driver.start(lab, members, { keepsFilesMissing: describeLab(plan).hasSystemd });
+  const start = (members: readonly MemberPlan[], tell?: (line: string) => void) =>
+    driver.start(lab, members, { tell, keepsFilesMissing: describeLab(plan).hasSystemd });
   const lost = removed.find(
     ({ kind }) => (kind === 'etcd' || kind === 'apiserver') && !wanted.some((each) => each.kind === kind),
   );
-  const unheld = (members: readonly MemberPlan[]) =>
-    members.filter(({ kind }) => kind !== 'controller-manager' || restart.nodes.length === 0);
+  // The controllers wait for the restarted nodes. So do new nodes, which would be left over if the change is undone.
+  const isHeld = ({ kind, name }: MemberPlan) =>
+    restart.nodes.length > 0 && (kind === 'controller-manager' || (kind === 'node' && !before.has(name)));
+  const unheld = (members: readonly MemberPlan[]) => members.filter((member) => !isHeld(member));
   const outcome = { withoutPlugin: [] as string[], changes: [] as string[], areNodesMissing: false };
   const { withoutPlugin } = outcome;
   const steps: (Step | false)[] = [
@@ -227,9 +229,9 @@ function startSteps(
     },
     {
       title: `Starting ${first.length} members`,
-      async run() {
+      async run(tell) {
         if (restart.members.length === 0) await restart.stop();
-        await start(unheld(first));
+        await start(unheld(first), tell);
         if (lost !== undefined)
           throw new Error(
             `the nodes have started, but the API is down until ${lost.name} has a static pod manifest`,
@@ -252,10 +254,9 @@ function startSteps(
     restart.nodes.length > 0 && {
       title: 'Waiting for the restarted nodes',
       async run(tell) {
-        // A node that was just added cannot become Ready without the controllers.
         await nodesReady({ ...waiter, tell }, started, sinceMs, restart.nodes);
         outcome.areNodesMissing = false;
-        await start(needed.filter(({ kind }) => kind === 'controller-manager'));
+        await start(needed.filter(isHeld));
       },
     },
     {

@@ -2,13 +2,14 @@ import { join } from 'node:path';
 import { errorMessage, harmless } from '@kubelab/component-base/errors';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { pathExists } from '@kubelab/component-base/path-exists';
-import { LabFolder, logFault, type OpenLab, openCompose, openFolder } from '@kubelab/lab';
+import { inTurns, LabFolder, logFault, type OpenLab, openCompose, openFolder } from '@kubelab/lab';
 import { claimPlan, hostPorts, takeCreationLock } from '@kubelab/lab/folder';
 import {
   type Allocator,
   changePlan,
   describeDriver,
   describeLab,
+  findMember,
   gapsNotice,
   hostCount,
   type LabConfig,
@@ -90,9 +91,23 @@ export async function upLab(options: UpOptions, report: Reporter): Promise<Start
   return await bringUp(lab, report, wait, async (nodes) => {
     if (state === undefined || JSON.stringify(state.plan) === JSON.stringify(lab.plan)) return;
     report.warn(`Undoing the changes to lab "${folder.name}", because ${nodes} did not restart.`);
-    const undo = async () => bringUp(await storePlan(await openFolder(folder), state.plan), report, wait);
-    await undo().catch((error: unknown) => report.warn(`warning: ${errorMessage(error)}`));
+    await undoChange(lab, state.plan, report, wait).catch((error: unknown) =>
+      report.warn(`warning: ${errorMessage(error)}`),
+    );
   });
+}
+
+/** Gives the lab its earlier plan back, and makes it match that plan. */
+async function undoChange(
+  { folder }: OpenLab,
+  plan: LabPlan,
+  report: Reporter,
+  waitMs?: number,
+): Promise<void> {
+  const lab = await openFolder(folder);
+  const added = membersOf(lab.plan, 'node').filter(({ name }) => findMember(plan, name) === undefined);
+  await inTurns(added, (node) => lab.driver.discard(lab, node));
+  await bringUp(await storePlan(lab, plan), report, waitMs);
 }
 
 /** The fields of a plan that are not settings, such as the results of probing the machine. */

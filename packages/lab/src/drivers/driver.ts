@@ -32,6 +32,8 @@ export interface DriverLab {
 export interface StartOptions {
   /** If true, certificates and kubeconfigs that the user has removed from a control-plane node are not restored. */
   readonly keepsFilesMissing?: boolean;
+  /** Reports a step that can take minutes. */
+  readonly tell?: ((line: string) => void) | undefined;
 }
 
 export interface TerminalOptions {

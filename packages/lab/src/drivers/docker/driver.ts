@@ -9,6 +9,7 @@ import { removeTree } from '@kubelab/component-base/remove-tree';
 import { controlPlaneNodes, hostedBy } from '../../core/control-plane-pods.ts';
 import { describeLab } from '../../core/description.ts';
 import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
+import { listNames } from '../../core/member-ranges.ts';
 import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
 import type { StartedWith } from '../../core/restarts.ts';
 import { takeBriefLock } from '../../folder/locks.ts';
@@ -111,7 +112,7 @@ export class DockerDriver implements Driver {
     // Static pods are started by writing their manifests.
     for (const member of wanted.filter(isHosted)) await placeManifest(lab, member, options);
     const members = wanted.filter((member) => !isHosted(member));
-    await this.startContainers(lab, members);
+    await this.startContainers(lab, members, options);
     // Clients such as Prometheus connect to the endpoints of the `kubernetes` Service by IP address.
     for (const member of members)
       if (member.kind === 'apiserver' && describeLab(plan).managesMembers)
@@ -129,7 +130,11 @@ export class DockerDriver implements Driver {
     }
   }
 
-  protected async startContainers(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
+  protected async startContainers(
+    lab: DriverLab,
+    members: readonly MemberPlan[],
+    options?: StartOptions,
+  ): Promise<void> {
     const { folder, plan } = lab;
     const context: ContainerContext = {
       image: await ensureImage(() => undefined, describeLab(plan)),
@@ -163,7 +168,12 @@ export class DockerDriver implements Driver {
     };
     const start = (member: MemberPlan) => startMember(lab, member, context, containers.get(member.name));
     const all = [...onePerContainer];
-    const starts = all.filter(isReplaced).map(start);
+    const replaced = all.filter(isReplaced);
+    if (replaced.length > 0)
+      options?.tell?.(
+        `copying the files of ${listNames(replaced.map(({ name }) => name))} to new containers`,
+      );
+    const starts = replaced.map(start);
     // A failure is reported below, and does not keep the rest of the lab from starting.
     await Promise.allSettled(starts);
 
