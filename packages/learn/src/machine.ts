@@ -9,6 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
 import { harmless, must } from '@kubelab/component-base';
 import { type OpenLab, requireMember, type TerminalOptions } from '@kubelab/lab';
+import { adminKubeconfig } from '@kubelab/lab/folder';
 import { ALLOWLIST_MARK } from '@kubelab/lab/netns';
 import { describeLab, inside, kubeadmServer, membersOf } from '@kubelab/lab/plan';
 import { pack } from 'tar-stream';
@@ -115,11 +116,8 @@ export class Machine {
     if (describeLab(plan).usesHostPrograms) kit.entry({ name: 'needs-allowlist' }, '');
     if (describeLab(plan).hasSystemd) kit.entry({ name: 'has-systemd' }, '');
     kit.entry({ name: 'package.json' }, '{"type":"module"}');
-    const { path, server } = lessonAccess(this.#lab);
-    kit.entry(
-      { name: 'kubeconfig', mode: 0o600 },
-      kubeconfigWithin(readFileSync(path, 'utf8'), plan.name, server),
-    );
+    const { text, server } = await lessonAccess(this.#lab);
+    kit.entry({ name: 'kubeconfig', mode: 0o600 }, kubeconfigWithin(text, plan.name, server));
     kit.finalize();
     const unpack = 'mkdir -p "$0" && tar -xf - -C "$0" && exec sh "$0/renew.sh"';
     this.#require(
@@ -163,17 +161,16 @@ export class Machine {
   }
 }
 
-/** Returns the kubeconfig path and the server URL that a lesson uses. In a lab with the kubeadm layout, the kubeconfig is `admin.conf`. */
-function lessonAccess({ folder, plan }: Pick<OpenLab, 'folder' | 'plan'>): { path: string; server: string } {
+/** Returns the kubeconfig and the server URL that a lesson uses. In a lab with the kubeadm layout, the kubeconfig is `admin.conf`. */
+async function lessonAccess({ folder, plan }: Pick<OpenLab, 'folder' | 'plan'>) {
   if (plan.layout === 'kubeadm')
-    return { path: join(folder.path, 'pki/admin.conf'), server: kubeadmServer(plan) };
+    return { text: readFileSync(join(folder.path, 'pki/admin.conf'), 'utf8'), server: kubeadmServer(plan) };
   const balancer = must(membersOf(plan, 'lb')[0], 'a lab has a balancer');
-  return { path: folder.kubeconfig, server: `https://${inside(balancer, 'rest')}` };
+  return { text: await adminKubeconfig({ folder, plan }), server: `https://${inside(balancer, 'rest')}` };
 }
 
 /**
- * Rewrites a kubeconfig to use `server` and kubeadm's cluster and context names, which lessons expect. The text is JSON, or YAML once
- * kubectl has changed it.
+ * Rewrites a kubeconfig to use `server` and kubeadm's cluster and context names, which lessons expect. The text is JSON or YAML.
  */
 export function kubeconfigWithin(text: string, labName: string, server: string): string {
   const name = new RegExp(

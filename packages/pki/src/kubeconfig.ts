@@ -1,4 +1,4 @@
-import { createPrivateKey } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { attempt } from '@kubelab/component-base';
 import type { KeyPair } from './authority.ts';
 
@@ -18,6 +18,12 @@ interface ClusterAccess {
   readonly namespace?: string;
   /** The name to verify in the server's certificate, if it is not the host of the URL. */
   readonly tlsServerName?: string | undefined;
+}
+
+interface AdminAccess {
+  readonly lab: string;
+  readonly publicServer: string;
+  readonly context?: string | undefined;
 }
 
 export type KubeconfigInput = ClusterAccess & Credentials;
@@ -49,6 +55,56 @@ export function kubeconfigText(input: KubeconfigInput): string {
   };
   return `${JSON.stringify(config, undefined, 2)}\n`;
 }
+
+/** Returns the kubeconfig of a lab's administrator. */
+export function adminKubeconfigText(
+  { lab, publicServer, context = `kubernetes-admin@${lab}` }: AdminAccess,
+  ca: string,
+  client: KeyPair,
+): string {
+  const [user = context, cluster = context] = context.split('@');
+  return kubeconfigText({ cluster, server: publicServer, user, context, ca, client });
+}
+
+/**
+ * Copies the certificate and key from the kubeconfig `fresh` over each pair that its CA has issued to the same
+ * subject. Only those values change, so `text` keeps its format, and its entries may have any names.
+ */
+export function withRenewedCredentials(text: string, fresh: string): string {
+  const [[ca], [cert], [key]] = [
+    embedded(fresh, 'certificate-authority'),
+    embedded(fresh, 'client-certificate'),
+    embedded(fresh, 'client-key'),
+  ];
+  const subject = issuedBy(ca, cert)?.subject;
+  if (subject === undefined || cert === undefined || key === undefined) return text;
+
+  let renewed = text;
+  for (const oldCert of embedded(text, 'client-certificate')) {
+    const old = issuedBy(ca, oldCert);
+    if (old?.subject !== subject) continue;
+    const isItsKey = (data: string) => attempt(() => old.checkPrivateKey(createPrivateKey(decoded(data))));
+    for (const oldKey of embedded(text, 'client-key').filter(isItsKey))
+      renewed = renewed.replaceAll(oldCert, cert).replaceAll(oldKey, key);
+  }
+  return renewed;
+}
+
+/** Returns the certificate if the CA has signed it. Both are in Base64, as in a kubeconfig. */
+export function issuedBy(ca = '', cert = ''): X509Certificate | undefined {
+  return attempt(() => {
+    const parsed = new X509Certificate(decoded(cert));
+    return parsed.verify(new X509Certificate(decoded(ca)).publicKey) ? parsed : undefined;
+  });
+}
+
+/** Returns the values of a `-data` field in YAML or JSON. */
+function embedded(text: string, field: string): string[] {
+  const pattern = new RegExp(`${field}-data["']?\\s*:[\\s>|"'-]*([\\w+/=]+)`, 'g');
+  return [...text.matchAll(pattern)].map(([, data = '']) => data);
+}
+
+const decoded = (data: string) => Buffer.from(data, 'base64');
 
 function userFields(credentials: Credentials): Readonly<Record<string, string>> {
   if ('token' in credentials) return { token: credentials.token };

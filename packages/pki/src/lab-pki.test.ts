@@ -148,6 +148,27 @@ suite('lab PKI', () => {
     }
   });
 
+  test("the user's kubeconfig gets the lab's new address and credentials, and keeps everything else", async (t) => {
+    const own = await mkdtemp(join(tmpdir(), 'kubelab-pki-'));
+    t.after(() => rm(own, { recursive: true }));
+    const [path, small] = [join(own, 'kubeconfig'), { ...plan, members: [] }];
+    const edited = (text: string) =>
+      `# direct: https://127.0.0.1:64430\r\n${text.replaceAll('"', '').replace('kubernetes-admin', 'renamed')}`;
+    await ensureLabPki(own, small, Date.UTC(2030, 0));
+    const first = await readFile(path, 'utf8');
+    await writeFile(path, `\uFEFF${edited(first)}`, 'utf16le');
+    await ensureLabPki(own, small, Date.UTC(2030, 1));
+    assert.equal(await readFile(path, 'utf16le'), `\uFEFF${edited(first)}`);
+
+    const moved = { ...small, publicServer: 'https://127.0.0.1:7443' };
+    await ensureLabPki(own, moved, Date.UTC(2031, 0));
+    const updated = await readFile(path, 'utf8');
+    await rm(path);
+    await completeLabPki(own, moved, Date.UTC(2031, 0));
+    assert.notEqual(await readFile(path, 'utf8'), first.replace('6443', '7443'));
+    assert.equal(updated, edited(await readFile(path, 'utf8')));
+  });
+
   test('running ensureLabPki again does not regenerate an existing kubelet kubeconfig', async () => {
     const before = await read('members/node-1/kubelet.conf');
     await ensureLabPki(folder, plan, Date.now());

@@ -1,8 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { attempt } from '@kubelab/component-base';
+import { decodeText } from '@kubelab/component-base/text';
 import {
   type CertificateRequest,
   CLOCK_SKEW_MS,
@@ -11,7 +12,7 @@ import {
   issueCertificate,
   type KeyPair,
 } from './authority.ts';
-import { kubeconfigText } from './kubeconfig.ts';
+import { adminKubeconfigText, kubeconfigText, withRenewedCredentials } from './kubeconfig.ts';
 import { DASHBOARD_USER } from './names.ts';
 
 /** The properties of a lab's members that their certificates depend on. */
@@ -69,6 +70,8 @@ export interface PkiExpiry {
 /** The groups of kubeadm's two administrators. The first gets its permissions from RBAC, and the second bypasses authorization. */
 const KUBEADM_ADMINS = { admin: 'kubeadm:cluster-admins', 'super-admin': 'system:masters' };
 
+const SERVER_URL = /https:\/\/[\w.:[\]-]+:\d+/g;
+
 /** A leaf certificate is renewed when it has less than this time left. */
 export const RENEW_BEFORE_MS = 90 * 86_400_000;
 
@@ -76,7 +79,7 @@ export const RENEW_BEFORE_MS = 90 * 86_400_000;
  * Creates the missing files of a lab's PKI in `folder`, and renews leaf certificates that expire soon. Returns true if it renewed any.
  *
  * `pki/` holds the CAs, with upstream's file names. `members/<member>/` holds only what that member needs. `kubeconfig` is for the
- * administrator.
+ * user, who may edit it.
  *
  * PKI-1: a private key is readable only by its owner (0600). PKI-2: CA keys stay in `pki/`, except the one that the controller manager
  * signs with.
@@ -122,14 +125,12 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
   // The lab's supervisor uses this certificate to publish the lab's components as pods in the API.
   const members = await store.pair('pki/members', ca, asClient('kubelab:members'));
   await store.pair('pki/etcd/admin', etcdCa, asClient('kubelab-admin'));
-  const kubeconfig = (path: string, user: string, client: KeyPair, other?: object) =>
+  const kubeconfig = (path: string, user: string, client: KeyPair) =>
     store.file(
       path,
-      kubeconfigText({ cluster: plan.lab, ca: ca.cert, server: plan.internalServer, user, client, ...other }),
+      kubeconfigText({ cluster: plan.lab, ca: ca.cert, server: plan.internalServer, user, client }),
     );
-  const { context = `kubernetes-admin@${plan.lab}` } = plan;
-  const [adminName = context, cluster = context] = context.split('@');
-  await kubeconfig('kubeconfig', adminName, admin, { server: plan.publicServer, cluster, context });
+  await store.userKubeconfig(adminKubeconfigText(plan, ca.cert, admin), plan.publicServer);
   for (const [name, group] of plan.hasKubeadmAdmins === true ? Object.entries(KUBEADM_ADMINS) : []) {
     const user = `kubernetes-${name}`;
     const client = await store.pair(`pki/kubeadm-${name}`, ca, asClient(user, group));
@@ -310,12 +311,31 @@ class PkiFolder {
     if (this.#createsFiles && (await this.#read(path)) !== text) this.#write(path, text);
   }
 
-  #write(path: string, text: string): void {
+  /** The user may have edited this file, so only its credentials and the lab's address are kept up to date. */
+  async userKubeconfig(fresh: string, server: string): Promise<void> {
+    if (!this.#createsFiles) return;
+    const bytes = this.#readBytes('kubeconfig') ?? Buffer.alloc(0);
+    const text = attempt(() => decodeText(bytes, 'kubeconfig')) ?? bytes.toString();
+    const isKubeconfig = /\b(clusters|contexts|users)\b/.test(text);
+    if (!isKubeconfig && text !== '') this.#write(`pki/kubeconfig.damaged-${this.#nowMs}`, bytes);
+
+    // Earlier versions did not record the address. If their file has only one, that is the lab's.
+    const addresses: readonly string[] = text.match(SERVER_URL) ?? [];
+    const former = (await this.#read('pki/server-url')) ?? (addresses.length === 1 ? addresses[0] : server);
+    const moved = text.replaceAll(SERVER_URL, (url) => (url === former ? server : url));
+    const updated = isKubeconfig ? withRenewedCredentials(moved, fresh) : fresh;
+    if (updated !== text) this.#write('kubeconfig', updated);
+    await this.file('pki/server-url', server);
+  }
+
+  #write(path: string, text: string | Buffer): void {
     const target = join(this.#folder, path);
     mkdirSync(dirname(target), { recursive: true, mode: 0o700 });
-    // The files in `pki/` are replaced atomically, because a truncated CA could not be repaired. The next start
-    // repairs the others, which are written in place because they may be mounted.
-    const draft = path.startsWith('pki/') ? `${target}.${process.pid}` : target;
+    // The files in `members/` are written in place, because they may be mounted, and the next start repairs them.
+    // The others are replaced atomically, because a truncated CA or the user's edits could not be restored.
+    const draft = path.startsWith('members/')
+      ? target
+      : join(this.#folder, 'pki', `${basename(path)}.${process.pid}`);
     writeFileSync(draft, text, { mode: 0o600 });
     if (draft !== target) renameSync(draft, target);
   }
@@ -340,8 +360,12 @@ class PkiFolder {
   }
 
   async #read(path: string): Promise<string | undefined> {
+    return this.#readBytes(path)?.toString();
+  }
+
+  #readBytes(path: string): Buffer | undefined {
     try {
-      return readFileSync(join(this.#folder, path), 'utf8');
+      return readFileSync(join(this.#folder, path));
     } catch (error) {
       if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
       throw error;

@@ -2,23 +2,16 @@ import { readFile } from 'node:fs/promises';
 import type { ClientConfig, KubeClient } from '@kubelab/client';
 import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
 import type { DriverLab } from '@kubelab/lab';
+import { adminAccess } from '@kubelab/lab/api';
 import { storeAccess } from '@kubelab/lab/folder';
 import { type OutsideStore, requireCapability } from '@kubelab/lab/plan';
 import type { EtcdClient } from '@kubelab/rpc/client';
 
-/**
- * Returns the path of the administrator's kubeconfig. Throws if this lab is only a node that has joined another lab, because it then has no
- * such file.
- */
-export function adminKubeconfig({ folder, plan }: DriverLab): string {
-  requireCapability(plan, 'hasControlPlane');
-  return folder.kubeconfig;
-}
-
 /** Returns an API client with the lab administrator's credentials. Declare it with `using` to close it at the end of the block. */
 export async function adminClient(lab: DriverLab): Promise<KubeClient & Disposable> {
-  const { loadKubeconfig } = await import('@kubelab/client');
-  return apiClient(await loadKubeconfig(adminKubeconfig(lab), { userAgent: 'kubelab' }));
+  requireCapability(lab.plan, 'hasControlPlane');
+  const { url, identity } = await adminAccess(lab);
+  return apiClient({ servers: [url], ...identity, userAgent: 'kubelab' });
 }
 
 export async function apiClient(config: ClientConfig): Promise<KubeClient & Disposable> {

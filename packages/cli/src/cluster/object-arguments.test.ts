@@ -4,9 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Read } from '@kubelab/inspect/why';
+import type { DriverLab } from '@kubelab/lab';
+import { ensurePki } from '@kubelab/lab/folder';
+import { testPlan } from '@kubelab/lab/testing';
 import { defineCommand } from '../command.ts';
 import { commandFirst } from '../core/leading-flags.ts';
-import { contextNamespace } from '../kubeconfig/context-namespace.ts';
+import { contextNamespace } from '../kubeconfig/current-context.ts';
 import { findSubject, OBJECT_FLAGS, parseObject } from './object-arguments.ts';
 
 test('the namespace flag is accepted in the same forms as in kubectl, before or after the command', async () => {
@@ -73,9 +76,13 @@ test("the namespace of the user's context is only used if that context points to
     await writeFile(join(folder, file), `\uFEFF${text}`);
     return join(folder, file);
   };
-  const lab = await config('lab', 'https://127.0.0.1:1', 'own');
-  const merged = await config('merged', 'https://127.0.0.1:1', 'shop');
+  const lab = { folder: { path: folder, kubeconfig: join(folder, 'lab') }, plan: testPlan() } as DriverLab;
+  await ensurePki(lab);
+  await config('lab', 'https://127.0.0.1:6443', 'own');
+  const merged = await config('merged', 'https://127.0.0.1:6443', 'shop');
   const other = await config('other', 'https://127.0.0.1:2', 'production');
   assert.equal(await contextNamespace(lab, [join(folder, 'absent'), merged]), 'shop');
   assert.equal(await contextNamespace(lab, [other, merged]), 'own');
+  await config('lab', 'https://127.0.0.1:2', 'production');
+  assert.equal(await contextNamespace(lab, [other]), undefined);
 });

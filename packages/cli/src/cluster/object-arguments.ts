@@ -8,8 +8,7 @@ import type { DriverLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
 import { toggle } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
-import { contextNamespace } from '../kubeconfig/context-namespace.ts';
-import { adminKubeconfig } from './clients.ts';
+import { contextNamespace } from '../kubeconfig/current-context.ts';
 
 export const OBJECT_FLAGS = {
   namespace: {
@@ -55,7 +54,7 @@ export function chooseOutput<T>(
  * ignored.
  */
 export async function chooseNamespace(lab: DriverLab, flag: string | undefined): Promise<string> {
-  return flag || (await contextNamespace(adminKubeconfig(lab))) || 'default';
+  return flag || (await contextNamespace(lab)) || 'default';
 }
 
 export class UnknownKindError extends Error {}

@@ -1,41 +1,41 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { type OpenLab, openLab } from '@kubelab/lab';
 import { findProgram } from '@kubelab/lab/processes';
-import { adminKubeconfig } from '../cluster/clients.ts';
 import { type Command, defineCommand, toggle } from '../command.ts';
+import { repairLabKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { cachedRelease, downloadHint } from '../kubectl/cache.ts';
 import { provideKubectl } from '../kubectl/provide.ts';
-import type { ToolName } from '../kubectl/releases.ts';
 import { splitArguments } from '../kubectl/words.ts';
+import { warn } from '../terminal.ts';
 
 export const kubectl = clientCommand(
   'kubectl',
   "Runs kubectl against the lab. If none is installed, it offers to download it, or else uses the one in the lab's image.",
-  provideKubectl,
 );
 
 export const helm = clientCommand(
   'helm',
   'Runs Helm against the lab. If none is installed, it offers to download it.',
-  async (_lab, mayFetch) => {
+);
+
+type Client = 'kubectl' | 'helm';
+
+/** Each function obtains a client that is not installed, and returns its path. */
+const PROVIDERS: Readonly<Record<Client, (lab: OpenLab, mayFetch: boolean) => Promise<string>>> = {
+  kubectl: provideKubectl,
+  async helm(_lab, mayFetch) {
     const path = await cachedRelease('helm', mayFetch ? 'yes' : 'ask');
     if (path === undefined)
       throw new Error(`helm is not installed: ${downloadHint('helm', 'run "kubelab helm --yes …"')}`);
     return path;
   },
-);
+};
 
-/** Defines a command that runs a client with the lab's kubeconfig. `provide` is called to obtain the client if it is not installed. */
-function clientCommand(
-  name: ToolName,
-  summary: string,
-  provide: (lab: OpenLab, mayFetch: boolean) => Promise<string>,
-): Command {
-  // The name of an environment variable that prevents an endless loop if the installed client is a wrapper that calls this command again.
-  // This command sets the variable to the client's path when it runs the client.
-  const called = `KUBELAB_${name.toUpperCase()}_CALLED`;
+/** Defines a command that runs a client with the lab's kubeconfig. */
+function clientCommand(name: Client, summary: string): Command {
   const command = defineCommand({
     usage: `${name} [--name <lab>] [--yes] [--] <${name} arguments>`,
     summary,
@@ -44,14 +44,7 @@ function clientCommand(
     },
     // Any number of arguments is allowed, because `splitArguments` passes them all on to the client.
     words: [0, Infinity],
-    async run({ flags, rest }) {
-      const lab = await openLab(flags.name);
-      const kubeconfig = adminKubeconfig(lab);
-      const installed = await findProgram(name);
-      const isUsable = installed !== undefined && installed !== process.env[called];
-      const path = isUsable ? installed : await provide(lab, flags.yes);
-      return runInstead(path, rest, { KUBECONFIG: kubeconfig, [called]: installed });
-    },
+    run: async ({ flags, rest }) => runWithLabKubeconfig(name, await openLab(flags.name), rest, flags.yes),
   });
   return {
     ...command,
@@ -60,6 +53,34 @@ function clientCommand(
       return command.run([...own, '--', ...theirs]);
     },
   };
+}
+
+export async function runWithLabKubeconfig(
+  name: Client,
+  lab: OpenLab,
+  args: readonly string[],
+  mayFetch = false,
+): Promise<number> {
+  const { kubeconfig } = lab.folder;
+  // The file may be incomplete between two "kubectl config" commands.
+  if (args[0] !== 'config' || !pathExists(kubeconfig)) await repairLabKubeconfig(lab, warn);
+  return runClient(name, lab, args, { kubeconfig, mayFetch });
+}
+
+/** Runs a client, by default with the user's kubeconfig. */
+export async function runClient(
+  name: Client,
+  lab: OpenLab,
+  args: readonly string[],
+  { kubeconfig = process.env.KUBECONFIG, mayFetch = false } = {},
+): Promise<number> {
+  // The name of an environment variable that prevents an endless loop if the installed client is a wrapper that calls this command again.
+  // This command sets the variable to the client's path when it runs the client.
+  const called = `KUBELAB_${name.toUpperCase()}_CALLED`;
+  const installed = await findProgram(name);
+  const isUsable = installed !== undefined && installed !== process.env[called];
+  const path = isUsable ? installed : await PROVIDERS[name](lab, mayFetch);
+  return runInstead(path, args, { KUBECONFIG: kubeconfig, [called]: installed });
 }
 
 /** Runs a program in place of this process: it inherits the terminal, receives the signals, and sets the exit code. */

@@ -4,6 +4,7 @@ import { type OpenLab, openLab } from '@kubelab/lab';
 import { describeLab } from '@kubelab/lab/plan';
 import type { Command } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
+import { isInKubeconfig, labSelection } from '../kubeconfig/current-context.ts';
 import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { KUBELAB_VERSION } from '../kubelab-version.ts';
 import { BUILT_IN, missingAddon, SWITCHES } from '../minikube/core/addons.ts';
@@ -23,7 +24,6 @@ import { readDefaults, removeDefaults, setDefault } from '../minikube/defaults.t
 import {
   deleteLab,
   isAddonOn,
-  isInKubeconfig,
   nodeStatuses,
   pause,
   startProfile,
@@ -35,6 +35,7 @@ import {
   findProfile,
   isOwn,
   openProfile,
+  profileFlag,
   profileLabs,
   profileOf,
 } from '../minikube/profiles.ts';
@@ -43,7 +44,7 @@ import { toolHelp } from '../stand-in/core/command-line.ts';
 import { install } from '../stand-in/install.ts';
 import { syntaxOf } from '../stand-in/syntax.ts';
 import { tell, terminalReporter, warn } from '../terminal.ts';
-import { kubectl } from './kubectl.ts';
+import { runClient, runWithLabKubeconfig } from './kubectl.ts';
 import { NETWORK_HANDLERS } from './minikube-network.ts';
 import { NODE_HANDLERS } from './minikube-nodes.ts';
 import { cniNextSteps } from './next-steps.ts';
@@ -70,8 +71,7 @@ const HANDLERS: Handlers<CommandName> = {
     if (isJson(flags.output)) tell(JSON.stringify(nodes.length === 1 ? nodes[0] : nodes));
     else if (format === undefined) process.stdout.write(nodes.map(statusText).join(''));
     else if (nodes[0] !== undefined) process.stdout.write(fillIn(format, nodes[0]));
-    if (nodes[0]?.Kubeconfig === 'Misconfigured')
-      warn('Your kubeconfig lacks the cluster: run "minikube update-context".');
+    if (nodes[0]?.Kubeconfig === 'Misconfigured') warn(lacksCluster(profile));
     return statusCode(format === undefined ? nodes : nodes.slice(0, 1));
   },
 
@@ -137,7 +137,19 @@ const HANDLERS: Handlers<CommandName> = {
   },
 
   async kubectl({ profile, words }) {
-    return kubectl.run(['--name', (await openProfile(profile)).plan.name, '--', ...words]);
+    const lab = await openProfile(profile);
+    if (words[0] === 'config') return runClient('kubectl', lab, words);
+    const flags = await labSelection(lab);
+    if (flags === undefined) {
+      warn(`${lacksCluster(profile)} Using the lab's own kubeconfig instead.`);
+      return runWithLabKubeconfig('kubectl', lab, words);
+    }
+
+    // kubectl rejects flags before the name of a plugin, and completes the last argument.
+    const at = words[0]?.startsWith('__complete')
+      ? 1
+      : [...words, '-'].findIndex((word) => word.startsWith('-'));
+    return runClient('kubectl', lab, words.toSpliced(at, 0, ...flags));
   },
 
   async profile({ profile, words: [name] }) {
@@ -227,6 +239,10 @@ async function runCall({ path, flags, words }: ReturnType<typeof readCall>): Pro
     given ?? (process.env.MINIKUBE_PROFILE || (await readDefaults())['profile'] || DEFAULT_PROFILE),
   );
   return HANDLERS[path]({ profile, flags, words });
+}
+
+function lacksCluster(profile: string): string {
+  return `Your kubeconfig lacks the cluster: run "minikube update-context${profileFlag(profile)}".`;
 }
 
 async function useContext(lab: OpenLab): Promise<void> {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, suite, test } from 'node:test';
 import { type DriverLab, LabFolder } from '@kubelab/lab';
+import { ensureLabPki } from '@kubelab/pki';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { parse } from 'yaml';
 import { deleteCluster } from '../commands/kind.ts';
@@ -23,7 +24,7 @@ const read = async (name: string) => parse(await readFile(at(name), 'utf8')) as 
 /** Writes the files of a lab without starting it. */
 async function writeLab(name: string, kindCluster?: string, driver = 'hollow'): Promise<DriverLab> {
   const folder = new LabFolder(name);
-  const balancer = { name: 'lb-1', kind: 'lb', index: 1, ports: { rest: 6443 }, published: {} };
+  const balancer = { name: 'lb-1', kind: 'lb', index: 1, ports: { rest: 6443 }, published: { rest: 1 } };
   const node = { ...balancer, name: 'node-1', kind: 'node' };
   const plan = {
     name,
@@ -32,11 +33,11 @@ async function writeLab(name: string, kindCluster?: string, driver = 'hollow'): 
     members: [balancer, node] as LabPlan['members'],
   } as LabPlan;
   await folder.create({ version: 1, plan, down: [] });
-  const own = {
-    clusters: [{ cluster: { server: 'https://127.0.0.1:1' } }],
-    users: [{ user: { token: 'x' } }],
-  };
-  await writeFile(folder.kubeconfig, JSON.stringify(own));
+  await ensureLabPki(
+    folder.path,
+    { lab: name, members: [], publicServer: 'https://127.0.0.1:1' } as never,
+    0,
+  );
   return { folder, plan };
 }
 

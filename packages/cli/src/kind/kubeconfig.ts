@@ -1,14 +1,19 @@
 /** Manages a cluster's entries in the user's kubeconfig, using the same names and files as kind. */
 import { statSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
-import { delimiter, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { ifMissing, UsageError } from '@kubelab/component-base';
 import type { DriverLab, LabFolder } from '@kubelab/lab';
 import { inside, membersOf } from '@kubelab/lab/plan';
 import { addContext, clusterIn, type Kubeconfig, removeContext } from '../kubeconfig/kubeconfig-text.ts';
-import { changeKubeconfig, isOfLab, savedText } from '../kubeconfig/merge-kubeconfig.ts';
+import {
+  changeKubeconfig,
+  isOfLab,
+  kubeconfigPaths,
+  ownEntries,
+  savedText,
+} from '../kubeconfig/merge-kubeconfig.ts';
 import { contextOf } from './core/names.ts';
 
 /** Returns the file to add a context to: the first file in `$KUBECONFIG` that exists, or else the last. */
@@ -70,7 +75,7 @@ async function internalServer(plan: DriverLab['plan']): Promise<object> {
 
 /** Returns a function that adds the cluster to the text of a kubeconfig. */
 async function adding({ folder, plan }: DriverLab, isInternal: boolean, file: string) {
-  const own = JSON.parse(await readFile(folder.kubeconfig, 'utf8')) as Kubeconfig;
+  const own = await ownEntries({ folder, plan });
   // As with kind, the user is kubeadm's administrator, who does not bypass authorization. A cluster from an earlier version of kubelab
   // gets that certificate when it is next started.
   const admin = join(folder.path, 'pki/admin.conf');
@@ -91,10 +96,4 @@ async function adding({ folder, plan }: DriverLab, isInternal: boolean, file: st
 
 function markOf(folder: LabFolder) {
   return { name: 'kubelab.dev/lab', extension: { folder: folder.path } };
-}
-
-export function kubeconfigPaths(explicit: string | undefined): string[] {
-  if (explicit) return [explicit];
-  const listed = process.env.KUBECONFIG?.split(delimiter).filter(Boolean) ?? [];
-  return listed.length > 0 ? [...new Set(listed)] : [join(homedir(), '.kube/config')];
 }

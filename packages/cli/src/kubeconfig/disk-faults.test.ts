@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { after } from 'node:test';
 import { type DiskScenario, eachDiskFault, longTest, test } from '@kubelab/component-base/testing';
 import type { DriverLab } from '@kubelab/lab';
+import { ensurePki } from '@kubelab/lab/folder';
+import { testPlan } from '@kubelab/lab/testing';
 import { diskHint } from '../disk-errors.ts';
 import { mergeIntoKubeconfig } from './merge-kubeconfig.ts';
 
@@ -14,9 +16,8 @@ process.env.KUBECONFIG = config;
 process.env.KUBELAB_HOME = join(root, 'home');
 after(() => rmSync(root, { recursive: true }));
 
-const lab = { folder: { kubeconfig: join(root, 'own') }, plan: { name: 'one' } } as DriverLab;
-const own = { clusters: [{ cluster: { server: 'https://127.0.0.1:1' } }], users: [{ user: { token: 't' } }] };
-writeFileSync(lab.folder.kubeconfig, JSON.stringify(own));
+const lab = { folder: { path: join(root, 'own') }, plan: testPlan({ name: 'one' }) } as DriverLab;
+await ensurePki(lab);
 const ORIGINAL = 'kind: Config\ncontexts:\n- name: production\n  context: {cluster: production}\n';
 
 const scenario: DiskScenario = {

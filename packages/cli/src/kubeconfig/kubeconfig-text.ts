@@ -1,12 +1,14 @@
 /** Edits the text of a user's kubeconfig. Other entries keep their quotes and comments, and JSON stays JSON. Pure. */
-import { X509Certificate } from 'node:crypto';
-import { attempt, UsageError } from '@kubelab/component-base';
+import { UsageError } from '@kubelab/component-base';
+import { issuedBy, withRenewedCredentials } from '@kubelab/pki/kubeconfig';
 import { type Document, isMap, isScalar, isSeq, type Pair, type YAMLMap, YAMLSeq } from 'yaml';
 import { contentOf, yamlDocuments } from '../yaml-file.ts';
 
 const LISTS = ['clusters', 'users', 'contexts'] as const;
 type ListName = (typeof LISTS)[number];
 const CURRENT = 'current-context';
+const CA = 'certificate-authority-data';
+const CERTIFICATE = 'client-certificate-data';
 /**
  * The name of a kubeconfig extension that is stored in a lab's context. The extension records which context was current before the switch
  * to the lab. kubectl preserves extensions.
@@ -18,6 +20,9 @@ interface Entry {
   readonly cluster?: Readonly<Record<string, unknown>>;
   readonly user?: Readonly<Record<string, string>>;
   readonly context?: {
+    readonly cluster?: string;
+    readonly user?: string;
+    readonly namespace?: string;
     readonly extensions?: readonly {
       readonly name?: string;
       readonly extension?: { readonly name?: string };
@@ -26,7 +31,10 @@ interface Entry {
 }
 export type Kubeconfig = { readonly [CURRENT]?: string } & { readonly [list in ListName]?: readonly Entry[] };
 
-/** Copies the cluster and the user from the lab's kubeconfig (`own`) under this name, adds a context for them, and makes it current. */
+/**
+ * Adds the cluster and the user of the lab's kubeconfig (`own`) under this name, with a context, and makes that
+ * current. Entries that exist keep the user's settings, such as the namespace or other credentials.
+ */
 export function addContext(
   text: string,
   file: string,
@@ -34,43 +42,33 @@ export function addContext(
   name: string,
   { restoresPrevious = true } = {},
 ): string {
-  const config = new KubeconfigText(text, file);
-  config.remove(name);
-  const previous = restoresPrevious ? (config.value()[CURRENT] ?? '') : '';
-  const note = previous === '' ? {} : { extensions: [{ name: PREVIOUS, extension: { name: previous } }] };
-  config.add('clusters', { ...own.clusters?.[0], name });
-  config.add('users', { ...own.users?.[0], name });
-  config.add('contexts', { name, context: { cluster: name, user: name, ...note } });
+  const config = new KubeconfigText(withRenewedCredentials(text, JSON.stringify(own)), file);
+  config.complete(own, { cluster: name, user: name, context: name });
+
+  const previous = config.value()[CURRENT] ?? '';
+  if (restoresPrevious && previous !== '' && previous !== name) config.notePrevious(name, previous);
   config.setCurrent(name);
   return config.toString();
 }
 
 /**
- * Copies the client certificate and key from the lab's kubeconfig (`own`) to the user entry `name`. Returns undefined if the entry has a
- * different certificate subject or cluster CA, because then someone has changed it on purpose.
+ * Returns undefined if the current context has a cluster and a user. Otherwise returns the text with the entries
+ * of the lab's kubeconfig (`own`) added, and with their context as the current one.
  */
-export function updateCredentials(
-  text: string,
-  file: string,
-  own: Kubeconfig,
-  name: string,
-): string | undefined {
+export function withUsableContext(text: string, file: string, own: Kubeconfig): string | undefined {
   const config = new KubeconfigText(text, file);
-  const { users = [], clusters = [] } = config.value();
-  const place = users.findIndex((entry) => entry?.name === name);
-  const identity = (user: Entry | undefined, cluster: Entry | undefined) =>
-    attempt(() => {
-      const { subject } = new X509Certificate(
-        Buffer.from(user?.user?.['client-certificate-data'] ?? '', 'base64'),
-      );
-      return `${subject} ${String(cluster?.cluster?.['certificate-authority-data'])}`;
-    });
-  const found = identity(
-    users[place],
-    clusters.find((entry) => entry?.name === name),
-  );
-  if (found === undefined || found !== identity(own.users?.[0], own.clusters?.[0])) return undefined;
-  for (const [key, data] of Object.entries(own.users?.[0]?.user ?? {})) config.setUserField(place, key, data);
+  const isUsable = (name: string | undefined) => {
+    const { cluster, user } = config.entry('contexts', name)?.context ?? {};
+    return Boolean(config.entry('clusters', cluster)?.cluster?.['server'] && config.entry('users', user));
+  };
+  if (isUsable(config.value()[CURRENT])) return undefined;
+
+  const { name: usual = '', context: { cluster = '', user = '' } = {} } = own.contexts?.[0] ?? {};
+  config.complete(own, { cluster, user, context: usual });
+  // The user may have pointed the usual context to entries that do not exist.
+  const context = isUsable(usual) ? usual : `${usual}-restored`;
+  config.complete(own, { cluster, user, context });
+  config.setCurrent(context);
   return config.toString();
 }
 
@@ -87,14 +85,19 @@ export function removeContext(text: string, file: string, name: string): string 
 
 /** Returns the cluster entry with this name. */
 export function clusterIn(text: string, file: string, name: string): Entry['cluster'] {
-  const { clusters } = new KubeconfigText(text, file).value();
-  return [clusters ?? []].flat().find((entry) => entry?.name === name)?.cluster;
+  return new KubeconfigText(text, file).entry('clusters', name)?.cluster;
 }
 
-/** Reports whether a cluster, user or context has this name. */
-export function hasEntry(text: string, file: string, name: string): boolean {
-  const config = new KubeconfigText(text, file).value();
-  return LISTS.some((list) => [config[list] ?? []].flat().some((entry) => entry?.name === name));
+/** Reports whether this name belongs to a cluster, or to a user or context that is not for the lab (`own`). */
+export function isNameTaken(text: string, file: string, own: Kubeconfig, name: string): boolean {
+  const config = new KubeconfigText(text, file);
+  const [cluster, user, context] = LISTS.map((list) => config.entry(list, name));
+  if (cluster !== undefined || (context !== undefined && context.context?.cluster !== name)) return true;
+  return user !== undefined && !hasLabCertificate(user, own);
+}
+
+function hasLabCertificate({ user }: Entry, own: Kubeconfig): boolean {
+  return issuedBy(String(own.clusters?.[0]?.cluster?.[CA]), user?.[CERTIFICATE]) !== undefined;
 }
 
 class KubeconfigText {
@@ -123,15 +126,36 @@ class KubeconfigText {
     return contentOf(this.#document, this.#file) as Kubeconfig;
   }
 
-  add(list: ListName, entry: object): void {
-    const entries = this.#list(list) ?? new YAMLSeq();
-    if (entries.items.length === 0) entries.flow = false;
-    entries.items.push(this.#document.createNode(entry));
-    this.#set(list, entries);
+  entry(list: ListName, name: string | undefined): Entry | undefined {
+    return [this.value()[list] ?? []].flat().find((entry) => entry?.name === name);
   }
 
-  setUserField(place: number, key: string, value: string): void {
-    this.#list('users')?.setIn([place, 'user', key], value);
+  /** Adds the entries that are missing, and updates the cluster's address and CA. */
+  complete(own: Kubeconfig, names: Readonly<Record<'cluster' | 'user' | 'context', string>>): void {
+    const { [CA]: ca, ...fields } = own.clusters?.[0]?.cluster ?? {};
+    const cluster = this.entry('clusters', names.cluster)?.cluster ?? {};
+    // kubectl rejects embedded CA data beside either of these fields.
+    const hasOwnTrust = cluster['certificate-authority'] || cluster['insecure-skip-tls-verify'] === 'true';
+    this.#merge('clusters', names.cluster, hasOwnTrust ? fields : { ...fields, [CA]: ca });
+
+    // A certificate from another CA cannot work. It is usually left over from an earlier lab of the same name.
+    const entry = this.entry('users', names.user) ?? {};
+    const isKept = entry.user?.[CERTIFICATE]
+      ? hasLabCertificate(entry, own) && entry.user['client-key-data'] !== undefined
+      : Object.keys(entry.user ?? {}).some((field) => /^(client-certificate|token|exec|auth-)/.test(field));
+    if (!isKept) this.#merge('users', names.user, own.users?.[0]?.user ?? {});
+
+    const { context } = this.entry('contexts', names.context) ?? {};
+    this.#merge('contexts', names.context, {
+      ...(!context?.cluster && { cluster: names.cluster }),
+      ...(!context?.user && { user: names.user }),
+    });
+  }
+
+  notePrevious(name: string, previous: string): void {
+    this.#skipInHistory(name);
+    const extensions = [{ name: PREVIOUS, extension: { name: previous } }];
+    this.#merge('contexts', name, { extensions });
   }
 
   setCurrent(name: string): void {
@@ -146,12 +170,20 @@ class KubeconfigText {
     const lists = LISTS.flatMap((list) => this.#list(list) ?? []);
     const isNamed = (item: unknown) => isMap(item) && item.get('name') === name;
     if (!lists.some(({ items }) => items.some(isNamed))) return false;
-    const before = this.value();
-    const contexts = before.contexts ?? [];
+    const previous = this.#skipInHistory(name);
+    for (const list of lists) list.items = list.items.filter((item) => !isNamed(item));
+    if (this.value()[CURRENT] === name) this.setCurrent(previous);
+    return true;
+  }
+
+  /**
+   * Returns the context that was current before this one. Another lab's context may record this one as its
+   * previous context, and then gets the returned one instead.
+   */
+  #skipInHistory(name: string): string {
+    const contexts = this.value().contexts ?? [];
     const noted = previousOf(contexts.find((entry) => entry?.name === name));
     const previous = contexts.some((entry) => entry?.name === noted) ? (noted ?? '') : '';
-    // Another lab's context may record the removed context as its previous context. In that case, replace the reference with the removed
-    // context's own previous context.
     for (const [index, entry] of contexts.entries()) {
       if (previousOf(entry) !== name) continue;
       const place = entry.context?.extensions?.findIndex((each) => each.name === PREVIOUS);
@@ -161,9 +193,7 @@ class KubeconfigText {
       );
       if (isScalar(node)) Object.assign(node, { value: previous, type: 'QUOTE_DOUBLE' });
     }
-    for (const list of lists) list.items = list.items.filter((item) => !isNamed(item));
-    if (before[CURRENT] === name) this.setCurrent(previous);
-    return true;
+    return previous;
   }
 
   toString(): string {
@@ -173,6 +203,31 @@ class KubeconfigText {
       document.toString(this.#top.flow === true ? { ...options, ...asJson } : options),
     );
     return texts.join('').replaceAll('\n', this.#lineEnd);
+  }
+
+  /** Sets these fields of an entry, which is created if necessary. Extensions with other names are kept. */
+  #merge(list: ListName, name: string, fields: Readonly<Record<string, unknown>>): void {
+    const entries = this.#list(list) ?? new YAMLSeq();
+    if (entries.items.length === 0) entries.flow = false;
+    this.#set(list, entries);
+    const isNamed = (item: unknown): item is YAMLMap => isMap(item) && item.get('name') === name;
+    if (this.entry(list, name) === undefined) entries.items.push(this.#document.createNode({ name }));
+    const entry = entries.items.find(isNamed);
+    if (entry === undefined)
+      throw new UsageError(`${this.#file}: ${list}: "${name}" must not use YAML aliases or merge keys`);
+
+    const kind = list.slice(0, -1) as 'cluster' | 'user' | 'context';
+    const had: Readonly<Record<string, unknown>> = this.entry(list, name)?.[kind] ?? {};
+    if (!isMap(entry.get(kind))) entry.set(kind, this.#document.createNode(had));
+    for (const [key, value] of Object.entries(fields)) {
+      if (value === undefined || value === had[key]) continue;
+      const isOther = (each: Entry) => !(value as Entry[]).some((added) => added.name === each.name);
+      const others = key === 'extensions' ? ([had[key] ?? []].flat() as Entry[]).filter(isOther) : [];
+      entry.setIn(
+        [kind, key],
+        this.#document.createNode(others.length > 0 ? others.concat(value as Entry[]) : value),
+      );
+    }
   }
 
   /** If a key is duplicated, the last one wins. */

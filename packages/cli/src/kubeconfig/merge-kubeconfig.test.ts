@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { mkdtempSync } from 'node:fs';
 import { lstat, mkdtemp, open, readdir, readFile, rm, symlink, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, suite, test } from 'node:test';
-import type { DriverLab } from '@kubelab/lab';
+import { after, afterEach, beforeEach, suite, test } from 'node:test';
+import { type DriverLab, LabFolder } from '@kubelab/lab';
+import { adminKubeconfig, labPkiPlan } from '@kubelab/lab/folder';
+import { testPlan } from '@kubelab/lab/testing';
 import type { LabPlan } from '@kubelab/lab/plan';
-import { createAuthority, issueCertificate, kubeconfigText } from '@kubelab/pki';
+import { ensureLabPki, issueCertificate } from '@kubelab/pki';
 import { parse } from 'yaml';
 import { addContext, type Kubeconfig, removeContext } from './kubeconfig-text.ts';
 import { mergeIntoKubeconfig, refreshKubeconfig, removeFromKubeconfig } from './merge-kubeconfig.ts';
@@ -58,6 +61,7 @@ suite('editing the text of a kubeconfig', () => {
     const both = add(add(THEIRS), 'kubelab-b');
     assert.equal(remove(remove(both), 'kubelab-b'), THEIRS);
     assert.equal(remove(remove(both, 'kubelab-b')), THEIRS);
+    assert.equal(remove(remove(add(both)), 'kubelab-b'), THEIRS);
   });
 
   test('a kubeconfig in JSON format is still JSON after a lab is added and removed', () => {
@@ -95,12 +99,17 @@ suite('editing the text of a kubeconfig', () => {
 suite("the user's kubeconfig file", () => {
   const plan = { name: 'a' } as LabPlan;
   let [folder, path] = ['', ''];
-  const merge = (name = 'a') =>
-    mergeIntoKubeconfig({ plan: { name }, folder: { kubeconfig: join(folder, 'own') } } as DriverLab);
+  const labs = mkdtempSync(join(tmpdir(), 'kubelab-test-'));
+  const labOf = async (name: string, context?: string, nowMs = 0): Promise<DriverLab> => {
+    const lab = { folder: new LabFolder(name, labs), plan: { ...testPlan({ name }), context } };
+    await ensureLabPki(lab.folder.path, { ...labPkiPlan(lab.plan), members: [] }, nowMs);
+    return lab;
+  };
+  const merge = async (name = 'a') => mergeIntoKubeconfig(await labOf(name));
+  after(() => rm(labs, { recursive: true }));
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
     path = process.env.KUBECONFIG = join(folder, 'config');
-    await writeFile(join(folder, 'own'), JSON.stringify(own));
   });
   afterEach(() => rm(folder, { recursive: true }));
 
@@ -112,28 +121,27 @@ suite("the user's kubeconfig file", () => {
     await removeFromKubeconfig(plan);
     assert.ok((await lstat(path)).isSymbolicLink());
     assert.equal(await readFile(`${path}.before-kubelab`, 'utf8'), THEIRS);
-    assert.deepEqual(await readdir(folder), ['config', 'config.before-kubelab', 'own', 'real']);
+    assert.deepEqual(await readdir(folder), ['config', 'config.before-kubelab', 'real']);
   });
 
   test("a kubeconfig is not backed up if it already contains a lab's credentials", async () => {
     await merge();
     await merge('b');
     await removeFromKubeconfig(plan);
-    assert.deepEqual(await readdir(folder), ['config', 'own']);
+    assert.deepEqual(await readdir(folder), ['config']);
   });
 
   test("a lab's context name is used only if no other cluster has it", async () => {
-    const lab = (name: string, context: string) =>
-      ({ plan: { name, context }, folder: { kubeconfig: join(folder, 'own') } }) as DriverLab;
-    const labs = [lab('a', 'minikube'), lab('a', 'minikube'), lab('b', 'minikube'), lab('c', 'work')];
+    const first = await labOf('a', 'minikube');
+    const all = [first, first, await labOf('b', 'minikube'), await labOf('c', 'work')];
     await writeFile(path, THEIRS);
     const names: string[] = [];
-    for (const each of labs) names.push(await mergeIntoKubeconfig(each));
+    for (const each of all) names.push(await mergeIntoKubeconfig(each));
     assert.deepEqual(names, ['minikube', 'minikube', 'kubelab-b', 'kubelab-c']);
 
-    for (const each of labs.slice(2)) await removeFromKubeconfig(each.plan);
+    for (const each of all.slice(2)) await removeFromKubeconfig(each.plan);
     assert.deepEqual(contextsOf(await readFile(path, 'utf8')), ['no', 'minikube']);
-    await removeFromKubeconfig(lab('a', 'minikube').plan);
+    await removeFromKubeconfig(first.plan);
     assert.deepEqual(asKubectl(await readFile(path, 'utf8')), asKubectl(THEIRS));
   });
 
@@ -165,36 +173,38 @@ suite("the user's kubeconfig file", () => {
   });
 
   test("the kubeconfig is updated with the lab's renewed credentials only if they are for the same user", async () => {
-    const lab = { plan, folder: { kubeconfig: join(folder, 'own') } } as DriverLab;
-    const authority = await createAuthority('ca', 0);
-    const issue = async (commonName: string) => {
-      const client = await issueCertificate(authority, { commonName, usages: ['client'] }, 0);
-      const text = kubeconfigText({
-        cluster: 'a',
-        server: 'https://a',
-        user: 'u',
-        ca: authority.cert,
-        client,
-      });
-      await writeFile(lab.folder.kubeconfig, text);
-      return [...text.matchAll(/"client-.*": "(.*)"/g)].map(([, data = '']) => data);
-    };
+    const lab = await labOf('renewed');
+    const read = (file: string) => readFile(join(lab.folder.path, file), 'utf8');
+    const credentials = async () =>
+      [...(await adminKubeconfig(lab)).matchAll(/"client-.*": "(.*)"/g)].map(([, data = '']) => data);
+    const [oldCert = '', oldKey = ''] = await credentials();
     await writeFile(path, THEIRS);
-    const [oldCert = '', oldKey = ''] = await issue('admin');
-    await refreshKubeconfig(lab);
+    await refreshKubeconfig(lab, assert.fail);
     assert.equal(await readFile(path, 'utf8'), THEIRS);
-    await merge();
-    const merged = (await readFile(path, 'utf8')).replace(
-      'current-context: kubelab-a',
-      'current-context: other',
-    );
-    await writeFile(path, merged);
-    await issue('jane');
-    await refreshKubeconfig(lab);
-    assert.equal(await readFile(path, 'utf8'), merged);
-    const [cert = '', key = ''] = await issue('admin');
-    await refreshKubeconfig(lab);
-    assert.equal(await readFile(path, 'utf8'), merged.replace(oldCert, cert).replace(oldKey, key));
+
+    await mergeIntoKubeconfig(lab);
+    const authority = { cert: await read('pki/ca.crt'), key: await read('pki/ca.key') };
+    const jane = await issueCertificate(authority, { commonName: 'jane', usages: ['client'] }, 0);
+    const fields = `client-certificate-data: ${btoa(jane.cert)}, client-key-data: ${btoa(jane.key)}`;
+    const edited = (await readFile(path, 'utf8'))
+      .replaceAll('kubelab-renewed', 'renamed')
+      .replace('users:\n', `users:\n- {name: jane, user: {${fields}}}\n`);
+    await writeFile(path, edited);
+    await labOf('renewed', undefined, 400 * 86_400_000);
+    const [cert = '', key = ''] = await credentials();
+    assert.notEqual(cert, oldCert);
+    await refreshKubeconfig(lab, assert.fail);
+    assert.equal(await readFile(path, 'utf8'), edited.replace(oldCert, cert).replace(oldKey, key));
+  });
+
+  test('the entries of an earlier lab with the same name get the new CA and credentials', async () => {
+    const old = await labOf('again');
+    await mergeIntoKubeconfig(old);
+    await rm(old.folder.path, { recursive: true });
+    await merge('again');
+    const [merged, fresh] = [asKubectl(await readFile(path, 'utf8')), asKubectl(await adminKubeconfig(old))];
+    assert.deepEqual(merged.clusters?.[0]?.cluster, fresh.clusters?.[0]?.cluster);
+    assert.deepEqual(merged.users?.[0]?.user, fresh.users?.[0]?.user);
   });
 
   test('merging into an invalid or oversized kubeconfig fails, but removing a lab ignores an invalid one', async () => {

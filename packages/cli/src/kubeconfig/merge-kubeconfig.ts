@@ -1,14 +1,16 @@
 import { constants, readlinkSync, rmSync } from 'node:fs';
-import { access, chmod, chown, copyFile, mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises';
+import { access, chmod, chown, copyFile, mkdir, stat, symlink, writeFile } from 'node:fs/promises';
 import { homedir, hostname } from 'node:os';
 import { delimiter, dirname, join, resolve, sep } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { expecting, hasCode, naming } from '@kubelab/component-base/errors';
+import { UsageError } from '@kubelab/component-base';
+import { errorMessage, expecting, hasCode, naming } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { readText } from '@kubelab/component-base/text';
 import { type DriverLab, labHome } from '@kubelab/lab';
-import { type LabPlan, machineName } from '@kubelab/lab/plan';
+import { adminKubeconfig } from '@kubelab/lab/folder';
+import { describeLab, type LabPlan, machineName } from '@kubelab/lab/plan';
 import { ownStream, writeUserFile } from '../write-user-file.ts';
 import type { Kubeconfig } from './kubeconfig-text.ts';
 
@@ -25,14 +27,11 @@ const OWN_ENTRY = /name"?: *"?kubelab[-.]/;
  * Adds the lab's context to the user's kubeconfig, makes it the current one and returns its name. Other
  * contexts are kept, so the lab's `context` setting applies only if no other cluster uses that name.
  */
-export async function mergeIntoKubeconfig({ folder, plan }: DriverLab): Promise<string> {
-  const path = userKubeconfig();
-  const own = JSON.parse(
-    await readFile(folder.kubeconfig, 'utf8').catch(naming(folder.kubeconfig)),
-  ) as Kubeconfig;
-  const { addContext, hasEntry } = await import('./kubeconfig-text.ts');
+export async function mergeIntoKubeconfig(lab: DriverLab): Promise<string> {
+  const [{ plan }, path, own] = [lab, userKubeconfig(), await ownEntries(lab)];
+  const { addContext, isNameTaken } = await import('./kubeconfig-text.ts');
   const [before, { context }] = [await savedText(path), plan];
-  const isFree = context !== undefined && !hasEntry(before, path, context);
+  const isFree = context !== undefined && !isNameTaken(before, path, own, context);
   const [name = contextName(plan)] = isFree ? [context] : await ownContexts(plan, before, path);
   const cluster = { ...own.clusters?.[0]?.cluster, ...(name === context && { extensions: [markOf(plan)] }) };
   const add = (text: string) => addContext(text, path, { ...own, clusters: [{ cluster }] }, name);
@@ -42,18 +41,51 @@ export async function mergeIntoKubeconfig({ folder, plan }: DriverLab): Promise<
   return name;
 }
 
-/** Copies the lab's current certificate and key into the user's kubeconfig, if the lab was merged into it. */
-export async function refreshKubeconfig({ folder, plan }: DriverLab): Promise<void> {
-  const path = userKubeconfig();
-  const text = await savedText(path);
-  const [name] = await ownContexts(plan, text, path);
-  if (name === undefined || !pathExists(folder.kubeconfig)) return;
-  const own = JSON.parse(
-    await readFile(folder.kubeconfig, 'utf8').catch(naming(folder.kubeconfig)),
-  ) as Kubeconfig;
-  if (Object.values(own.users?.[0]?.user ?? {}).every((data) => text.includes(data))) return;
-  const { updateCredentials } = await import('./kubeconfig-text.ts');
-  await changeKubeconfig(path, (current) => updateCredentials(current, path, own, name));
+/** Returns the cluster, the user and the context of the lab's administrator. */
+export async function ownEntries(lab: DriverLab): Promise<Kubeconfig> {
+  return JSON.parse(await adminKubeconfig(lab)) as Kubeconfig;
+}
+
+/** Repairs the lab's own kubeconfig, and copies the lab's current certificates and keys into the user's files. */
+export async function refreshKubeconfig(lab: DriverLab, warn: (line: string) => void): Promise<void> {
+  if (!describeLab(lab.plan).hasControlPlane) return;
+  await repairLabKubeconfig(lab, warn);
+
+  const { withRenewedCredentials } = await import('@kubelab/pki/kubeconfig');
+  // `kubelab kind` merges the second one.
+  const sources = [await adminKubeconfig(lab), await savedText(join(lab.folder.path, 'pki/admin.conf'))];
+  const renew = (text: string) => sources.reduce(withRenewedCredentials, text);
+  for (const path of new Set([userKubeconfig(), ...kubeconfigPaths(undefined)])) {
+    const text = await savedText(path);
+    if (renew(text) !== text) await changeKubeconfig(path, renew);
+  }
+}
+
+/**
+ * Makes the lab's own kubeconfig usable if it is missing, is damaged or has no working context, and returns its
+ * path. Every other change that the user has made is kept.
+ */
+export async function repairLabKubeconfig(lab: DriverLab, warn: (line: string) => void): Promise<string> {
+  const [path, fresh] = [lab.folder.kubeconfig, await adminKubeconfig(lab)];
+  if (!pathExists(path)) await writeUserFile(path, fresh);
+
+  try {
+    const text = await readText(path);
+    if (text === fresh) return path;
+    const { withUsableContext } = await import('./kubeconfig-text.ts');
+    const repair = (current: string) => withUsableContext(current, path, JSON.parse(fresh) as Kubeconfig);
+    if (repair(text) === undefined) return path;
+    await changeKubeconfig(path, repair);
+    warn(`warning: ${path} had no usable current context, so the administrator's context was selected`);
+  } catch (error) {
+    // Only a file that cannot be decoded or parsed is replaced.
+    if (!(error instanceof UsageError) && !errorMessage(error).includes('is not UTF-8')) throw error;
+    const copy = join(lab.folder.path, `pki/kubeconfig.damaged-${Date.now()}`);
+    await copyFile(path, copy);
+    await writeUserFile(path, fresh);
+    warn(`warning: ${errorMessage(error)}. The file was recreated, and the damaged one is now ${copy}`);
+  }
+  return path;
 }
 
 /** Removes the lab's context. If there is none, the file is not written. */
@@ -102,7 +134,14 @@ function userKubeconfig(): string {
   return given === undefined || isOfLab(given) ? join(homedir(), '.kube/config') : given;
 }
 
-/** Reports whether the file is in a lab's folder, where kubelab overwrites it. */
+/** Returns the files that kubectl reads. */
+export function kubeconfigPaths(explicit: string | undefined): string[] {
+  if (explicit) return [explicit];
+  const listed = process.env.KUBECONFIG?.split(delimiter).filter(Boolean) ?? [];
+  return listed.length > 0 ? [...new Set(listed)] : [join(homedir(), '.kube/config')];
+}
+
+/** Reports whether the file is in a lab's folder, and is therefore deleted with that lab. */
 export function isOfLab(path: string): boolean {
   return resolve(path).startsWith(resolve(labHome()) + sep) && pathExists(join(dirname(path), 'lab.json'));
 }

@@ -1,7 +1,7 @@
 /** Makes kubectl work in `kubelab shell`, where the server address in the lab's kubeconfig is not reachable. */
-import { readFile } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
+import { adminKubeconfig } from '@kubelab/lab/folder';
 import { balancerOf, describeLab, inside, type MemberPlan } from '@kubelab/lab/plan';
 import { run } from '@kubelab/lab/processes';
 import { warn } from '../terminal.ts';
@@ -22,7 +22,7 @@ export async function withKubeconfig(
   member: MemberPlan,
   command: readonly string[],
 ): Promise<readonly string[]> {
-  const { plan, driver, folder } = lab;
+  const { plan, driver } = lab;
   const isWanted = /^(\S*\/)?(ba)?sh( -[il]+)*$|\b(kubectl|helm)\b/.test(command.join(' '));
   // This node has kubeadm's kubeconfig, which exercises edit and repair.
   const hasOwn = describeLab(plan).hasSystemd && plan.members.some(({ host }) => host === member.name);
@@ -31,7 +31,7 @@ export async function withKubeconfig(
   const store = await driver.shellCommand(lab, member, ['sh', '-c', STORE]);
   try {
     const server = `https://${inside(balancerOf(plan), 'rest')}`;
-    const text = (await readFile(folder.kubeconfig, 'utf8')).replace(/https:\/\/[^\s"']+/, server);
+    const text = (await adminKubeconfig(lab)).replace(/https:\/\/[^\s"']+/, server);
     return ['sh', '-c', USE, (await run(store, text)).trim(), ...command];
   } catch (error) {
     warn(`Warning: kubectl has no kubeconfig in this shell: ${errorMessage(error)}`);

@@ -4,7 +4,6 @@ import { resolve } from 'node:path';
 import { ifMissing, UsageError } from '@kubelab/component-base';
 import { type OpenLab, operate } from '@kubelab/lab';
 import {
-  apiAddress,
   HOLLOW_NODES_MAX,
   hasAddon,
   type MemberPlan,
@@ -12,8 +11,7 @@ import {
   type NodeMount,
   type NodeSettings,
 } from '@kubelab/lab/plan';
-import { kubeconfigPaths } from '../kind/kubeconfig.ts';
-import { savedText } from '../kubeconfig/merge-kubeconfig.ts';
+import { isInKubeconfig } from '../kubeconfig/current-context.ts';
 import { describeRemoval, downLab } from '../operations/down.ts';
 import type { StartedLab } from '../operations/start.ts';
 import { upLab } from '../operations/up.ts';
@@ -126,12 +124,6 @@ export async function deleteLab(lab: OpenLab, report: Reporter): Promise<void> {
       `run "kubelab down --name ${name}" to delete the lab and all its data`,
     );
   report.info(describeRemoval(lab.folder, await downLab({ name }, report)));
-}
-
-/** Reports whether the files that kubectl reads have an entry for the lab. */
-export async function isInKubeconfig({ plan }: OpenLab): Promise<boolean> {
-  const texts = await Promise.all(kubeconfigPaths(undefined).map(savedText));
-  return texts.some((text) => text.includes(`https://${apiAddress(plan)}`));
 }
 
 export async function nodeStatuses(lab: OpenLab): Promise<NodeStatus[]> {

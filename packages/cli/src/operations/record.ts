@@ -1,7 +1,7 @@
 import { recordingTemplate } from '@kubelab/dashboard/recording-template';
 import { packRecording } from '@kubelab/inspect/recording-file';
 import type { OpenLab } from '@kubelab/lab';
-import { adminKubeconfig } from '../cluster/clients.ts';
+import { requireCapability } from '@kubelab/lab/plan';
 import { gatherRecording } from '../record/gather.ts';
 import { parseSize, requireOutputFile } from '../record/output-file.ts';
 import { writeUserFile } from '../write-user-file.ts';
@@ -15,7 +15,7 @@ export async function recordLab(
   { bytesMax = parseSize(RECORDING_SIZE), hasLogs = true } = {},
 ) {
   // Throws if the lab is only a node that has joined another lab, because such a node has nothing to record.
-  adminKubeconfig(lab);
+  requireCapability(lab.plan, 'hasControlPlane');
   await requireOutputFile(file);
   const whole = await gatherRecording(lab, hasLogs);
   const { html, recording } = packRecording(await recordingTemplate(), whole, bytesMax);

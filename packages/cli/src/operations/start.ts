@@ -352,7 +352,7 @@ async function renewCertificates(lab: OpenLab, { warn }: Reporter, membersNowMs:
     warn("Renewed the lab's certificates, which had expired or had less than 90 days left.");
   }
 
-  await refreshKubeconfig(lab).catch((error: unknown) =>
+  await refreshKubeconfig(lab, warn).catch((error: unknown) =>
     warn(`Could not update the lab's credentials in your kubeconfig: ${errorMessage(error)}`),
   );
 }

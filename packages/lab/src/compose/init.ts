@@ -51,7 +51,7 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     if (family === undefined)
       throw new UsageError(`invalid argument "${flags['ip-family']}" for "--ip-family" flag`);
     const plan = composePlan(flags['api-port'], family);
-    if (!pathExists(join(flags.folder, 'kubeconfig')))
+    if (!pathExists(join(flags.folder, 'pki/admin.crt')))
       await new SaveFolder(join(flags.folder, 'images')).setFirstDue(true);
     await renewCertificates(flags.folder, labPkiPlan(plan), { clock, log });
     const info = await askEngine<EngineRegistryInfo>('/info').catch((err: unknown) =>

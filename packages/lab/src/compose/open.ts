@@ -44,7 +44,8 @@ class ComposeFolder extends LabFolder {
 
 function findFolder(from: string): LabFolder | undefined {
   const folder = new ComposeFolder(COMPOSE_LAB, from);
-  if (existsSync(join(from, 'docker-compose.yml')) && existsSync(folder.kubeconfig)) return folder;
+  const isLab = [join(folder.path, 'pki'), folder.kubeconfig].some(existsSync);
+  if (isLab && existsSync(join(from, 'docker-compose.yml'))) return folder;
   return dirname(from) === from ? undefined : findFolder(dirname(from));
 }
 

@@ -20,5 +20,12 @@ export { flushLab } from '../folder/flush.ts';
 export { takeCreationLock, withRemovalLock } from '../folder/locks.ts';
 export { readProxyFiles, recordedMarks, recordMarks, writeNodeFiles } from '../folder/node-files.ts';
 export { giveToOwnerOf } from '../folder/owners.ts';
-export { certifyAddresses, completePki, ensurePki, labPkiPlan, pkiExpiry } from '../folder/pki.ts';
+export {
+  adminKubeconfig,
+  certifyAddresses,
+  completePki,
+  ensurePki,
+  labPkiPlan,
+  pkiExpiry,
+} from '../folder/pki.ts';
 export { gatewayAccess, storeAccess } from '../folder/store-access.ts';

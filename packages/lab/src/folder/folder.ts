@@ -70,6 +70,7 @@ export class LabFolder {
     this.path = join(home, name);
   }
 
+  /** The kubeconfig for the user's tools. kubelab's own code uses `adminKubeconfig`, because users edit this file. */
   get kubeconfig(): string {
     return join(this.path, 'kubeconfig');
   }
@@ -107,7 +108,7 @@ export class LabFolder {
     requireUsableHome(dirname(this.path));
     if (!pathExists(this.path)) return;
     if (
-      pathExists(this.kubeconfig) &&
+      [join(this.path, 'pki'), this.kubeconfig].some((path) => pathExists(path)) &&
       this.name === COMPOSE_LAB &&
       pathExists(join(this.path, '../docker-compose.yml'))
     )

@@ -1,5 +1,7 @@
+import { naming } from '@kubelab/component-base/errors';
 import type { PkiExpiry, PkiPlan } from '@kubelab/pki';
-import { describeLab } from '../core/description.ts';
+import { adminAccess } from '../api.ts';
+import { describeLab, requireCapability } from '../core/description.ts';
 import { memberAddresses } from '../core/ip-family.ts';
 import { apiAddress, balancerOf, inside, type LabPlan, membersOf, nthAddress } from '../core/plan.ts';
 import type { DriverLab } from '../drivers/driver.ts';
@@ -63,6 +65,19 @@ export async function certifyAddresses(
 export async function pkiExpiry({ folder, plan }: DriverLab): Promise<PkiExpiry | undefined> {
   if (!describeLab(plan).hasControlPlane) return undefined;
   return (await import('@kubelab/pki')).labPkiExpiry(folder.path, labPkiPlan(plan));
+}
+
+/**
+ * Returns the text of the administrator's kubeconfig. Use this instead of reading `folder.kubeconfig`, which
+ * belongs to the user: kubectl saves it as YAML, and it may select another user or cluster, or be missing.
+ */
+export async function adminKubeconfig({ folder, plan }: DriverLab): Promise<string> {
+  requireCapability(plan, 'hasControlPlane');
+  const { adminKubeconfigText } = await import('@kubelab/pki/kubeconfig');
+  const { ca, cert, key } = (await adminAccess({ folder, plan }).catch(naming(`${folder.path}/pki`)))
+    .identity;
+  const access = { lab: plan.name, context: plan.context, publicServer: `https://${apiAddress(plan)}` };
+  return adminKubeconfigText(access, String(ca), { cert: String(cert), key: String(key) });
 }
 
 export function labPkiPlan(plan: LabPlan): PkiPlan {

@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -8,7 +7,7 @@ import { removeTree } from '@kubelab/component-base/remove-tree';
 import { readApiText } from '../api.ts';
 import { listNames } from '../core/member-ranges.ts';
 import { describeLab } from '../core/description.ts';
-import type { MemberPlan } from '../core/plan.ts';
+import { apiAddress, type MemberPlan } from '../core/plan.ts';
 import type { OpenLab } from '../drivers/driver.ts';
 import { VolumeRestore } from './claim-files.ts';
 import { nodeOf, NODES, type Objects } from './core/objects.ts';
@@ -145,7 +144,7 @@ export async function resetLab(
     });
     await restoreMarks(lab, save);
     await apiAnswers(lab, options.waitMs);
-    await forgetDiscovery(lab.folder.kubeconfig).catch((error: unknown) =>
+    await forgetDiscovery(apiAddress(lab.plan)).catch((error: unknown) =>
       tell(`could not clear kubectl's discovery cache: ${errorMessage(error)}`),
     );
     return outcome;
@@ -169,9 +168,7 @@ async function apiAnswers(lab: OpenLab, waitMs: number): Promise<void> {
  * Deletes kubectl's discovery cache for the lab. kubectl caches a server's API versions for six hours, and would keep requesting a version
  * that a reset has removed.
  */
-async function forgetDiscovery(kubeconfig: string): Promise<void> {
-  const server = /https:\/\/([^\s"'/]+:\d+)/.exec(await readFile(kubeconfig, 'utf8'))?.[1];
-  if (server === undefined) return;
+async function forgetDiscovery(server: string): Promise<void> {
   const cache = process.env.KUBECACHEDIR || join(homedir(), '.kube/cache');
   const folder = join(cache, 'discovery', server.replaceAll(/[^\w.]/g, '_'));
   await removeTree(folder);
