@@ -6,6 +6,7 @@ import { describeLab, membersOf } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
 import type { Command } from '../command.ts';
 import { toHostEngine, toNodeEngine } from '../core/docker-env.ts';
+import { nameFlag } from '../core/text.ts';
 import { nodeAddresses } from '../minikube/addresses.ts';
 import type { Handlers, Input } from '../minikube/core/handlers.ts';
 import { serveRelay, shellLines, startRelay } from '../minikube/docker-env.ts';
@@ -15,7 +16,7 @@ import { tell, terminalReporter } from '../terminal.ts';
 import { docker } from './docker.ts';
 import { load } from './load.ts';
 import { logs } from './logs.ts';
-import { remove } from './remove.ts';
+import { removeNode } from './remove.ts';
 import { cp } from './shell.ts';
 import { start, stop } from './start-stop.ts';
 
@@ -24,6 +25,9 @@ const SHELL = `
 sudo() { while [[ $1 == -[isEH] || $1 == --login ]]; do shift; done; env "\${@:-bash}"; }
 export -f sudo
 cd && exec bash "$@"`;
+
+/** `node delete` gives pods one second to exit, as minikube does, and then waits this long for the kubelet. */
+const DRAIN_MS = 5000;
 
 type Names = 'ssh' | 'cp' | 'mount' | 'logs' | 'docker-env' | `image ${'load' | 'build' | 'ls' | 'list'}`;
 
@@ -98,7 +102,14 @@ export const NODE_HANDLERS: Handlers<Names | `node ${'add' | 'list' | 'start' | 
 
   'node start': onNode(start),
   'node stop': onNode(stop),
-  'node delete': onNode(remove),
+
+  async 'node delete'(input) {
+    const { plan, node } = await namedNode(input);
+    const command = `kubelab remove ${node}${nameFlag(plan)} --delete-data --force`;
+    const dataHint = `run "${command}" to delete these claims and volumes along with the node`;
+    const options = { force: false, timeout: DRAIN_MS, 'delete-data': false, isLikeMinikube: true, dataHint };
+    await removeNode(plan.name, node, options);
+  },
 };
 
 async function openWithContainers(profile: string): Promise<OpenLab> {
@@ -122,10 +133,15 @@ async function listImages({ profile }: Input): Promise<number> {
   ]);
 }
 
+async function namedNode({ profile, words: [node] }: Input) {
+  const lab = await openRunning(profile);
+  if (!node) throw new UsageError('the name of the node is empty');
+  return { plan: lab.plan, node: nodeOf(lab, node).name };
+}
+
 function onNode(command: Command) {
-  return async ({ profile, words: [node] }: Input) => {
-    const lab = await openRunning(profile);
-    if (!node) throw new UsageError('the name of the node is empty');
-    return command.run(['--name', lab.plan.name, nodeOf(lab, node).name]);
+  return async (input: Input) => {
+    const { plan, node } = await namedNode(input);
+    return command.run(['--name', plan.name, node]);
   };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
+import { ignoring, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { vacate } from './remove.ts';
 
@@ -67,4 +67,23 @@ suite('removing a node with local volumes', () => {
     assert.equal((await vacate(client, 'node-2', DELETE)).length, 1);
     assert.equal(await claimCount(client), 1);
   });
+});
+
+test('a repeated removal deletes the volumes that the interrupted one had found', async () => {
+  const client = await cluster('Bound', { hostPath: { path: '/data' } }, true);
+  await assert.rejects(vacate(client, 'node-2', DELETE), /still on node-2/);
+  await client.patch(Pod, CLAIM, { metadata: { finalizers: null } }, { type: 'merge' });
+  await client.delete(Pod, CLAIM, { gracePeriodSeconds: 0 }).catch(ignoring('NotFound'));
+  await assert.rejects(vacate(client, 'node-2', KEEP), /is stored only on node-2/);
+  assert.equal((await vacate(client, 'node-2', DELETE)).length, 1);
+
+  await client.patch(Node, { name: 'node-2' }, { spec: { unschedulable: null } }, { type: 'merge' });
+  assert.deepEqual(await vacate(client, 'node-2', DELETE), []);
+});
+
+test('the drain does not wait for the pods of an unreachable node', async () => {
+  const client = await cluster('Bound', {}, true);
+  const status = { conditions: [{ type: 'Ready', status: 'Unknown' }] };
+  await client.patch(Node, { name: 'node-2' }, { status }, { type: 'merge', subresource: 'status' });
+  assert.deepEqual(await vacate(client, 'node-2', KEEP), []);
 });

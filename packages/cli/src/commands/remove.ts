@@ -1,19 +1,22 @@
+import { rm } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ignoring, isMirrorPod, Node, type PersistentVolume, Pod } from '@kubelab/api';
+import { ApiError, ignoring, isMirrorPod, isStatus, Node, PersistentVolume, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { UsageError } from '@kubelab/component-base';
+import { errorMessage, harmless, UsageError } from '@kubelab/component-base';
 import { LabFolder, type OpenLab, openLab, requireMember } from '@kubelab/lab';
-import { takeCreationLock } from '@kubelab/lab/folder';
-import { findMember, hostedBy, membersOf, requireManagedMembers } from '@kubelab/lab/plan';
-import { withPlan } from '@kubelab/lab/saves';
+import { claimOf, recordedMarks, recordMarks, takeCreationLock, writeClaim } from '@kubelab/lab/folder';
+import { findMember, hostedBy, type MemberPlan, membersOf, requireManagedMembers } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../cluster/local-claims.ts';
 import { defineCommand, toggle } from '../command.ts';
+import { nameFlag } from '../core/text.ts';
 import { releaseLink } from '../join/reserve-link.ts';
 import { nodeNames } from '../suggestions.ts';
-import { tell } from '../terminal.ts';
+import { tell, warn } from '../terminal.ts';
 
 const DRAIN_POLL_MS = 250;
+/** Lists the UIDs of the volumes that a removal deletes. After the drain, nothing else may link them to the node. */
+const VOLUMES_TO_DELETE = 'kubelab.dev/volumes-to-delete';
 
 export const remove = defineCommand({
   usage: 'remove <node>',
@@ -31,46 +34,75 @@ export const remove = defineCommand({
   },
   words: [1, 1],
   suggest: [nodeNames],
-  async run({ flags, words: [wanted = ''] }) {
-    // Lock before reading the plan, because another command may be adding or removing nodes too.
-    await using _lock = await takeCreationLock(new LabFolder(flags.name), tell);
-    const lab = await openLab(flags.name);
-    if (findMember(lab.plan, wanted) === undefined && (await removeJoined(lab, wanted, flags))) return 0;
-    const node = requireMember(lab.plan, wanted);
-    requireManagedMembers(
-      lab.plan,
-      'remove its members',
-      () => `run "kubelab stop ${node.name}" to take it out of service`,
-    );
-    if (node.kind !== 'node')
-      throw new UsageError(
-        `${node.name} is not a node`,
-        'only nodes can be removed; use "kubelab stop" for other components',
-      );
-    const hosted = hostedBy(lab.plan, node.name);
-    if (hosted.length > 0)
-      throw new UsageError(
-        `cannot remove the node: ${node.name} runs ${hosted.map(({ name }) => name).join(', ')}`,
-        'use "kubelab stop" to stop it instead',
-      );
-    if (membersOf(lab.plan, 'node').length === 1)
-      throw new UsageError(`${node.name} is the only node of lab "${lab.plan.name}"`);
-    using client = await adminClient(lab);
-    const lost = await vacate(client, node.name, flags);
-    await lab.driver.discard(lab, node);
-    await deleteVolumes(client, lost);
-    const plan = { ...lab.plan, members: lab.plan.members.filter(({ name }) => name !== node.name) };
-    await withPlan(lab, plan, (name) => name !== node.name);
-    await client.delete(Node, { name: node.name }).catch(ignoring('NotFound'));
-    process.stdout.write(`${node.name} removed\n`);
-    return 0;
-  },
+  run: ({ flags, words: [node = ''] }) => removeNode(flags.name, node, flags),
 });
 
-interface RemoveFlags {
+interface RemoveOptions {
   readonly force: boolean;
   readonly timeout: number;
   readonly 'delete-data': boolean;
+  /** If true, the drain deletes pods regardless of PodDisruptionBudgets, and its failure is only a warning. */
+  readonly isLikeMinikube?: boolean;
+  /** The advice for a node with data, from a caller that has no `--delete-data` flag. */
+  readonly dataHint?: string;
+}
+
+/** Every step can be repeated, and the node leaves the plan last, so the same call completes an interrupted one. */
+export async function removeNode(labName: string, wanted: string, options: RemoveOptions): Promise<void> {
+  // Lock before reading the plan, because another command may be adding or removing nodes too.
+  await using _lock = await takeCreationLock(new LabFolder(labName), tell);
+  const lab = await openLab(labName);
+  if (findMember(lab.plan, wanted) === undefined && (await removeJoined(lab, wanted, options))) return;
+  const node = requireRemovable(lab, wanted);
+
+  // Only a node's kubelet can confirm that a pod has terminated, so a drain would never finish without it.
+  const status = (await lab.driver.status(lab)).get(node.name);
+  const isDead = status?.state !== 'running' || status.isCut === true;
+  using client = await adminClient(lab);
+  const lost = await vacate(client, node.name, { ...options, force: options.force || isDead });
+
+  await lab.driver.discard(lab, node);
+  await rm(lab.folder.cutFile(node.name), { force: true });
+  await deleteVolumes(client, lost);
+  await client.delete(Node, { name: node.name }).catch(ignoring('NotFound'));
+  for (const pod of await movablePods(client, node.name))
+    await client
+      .delete(Pod, refOf(pod), { gracePeriodSeconds: 0, preconditions: { uid: pod.metadata.uid } })
+      .catch(harmless('the pod garbage collector deletes it a minute later'));
+
+  const plan = { ...lab.plan, members: lab.plan.members.filter(({ name }) => name !== node.name) };
+  await recordMarks({ folder: lab.folder, plan }, await recordedMarks(lab.folder.images));
+  await writeClaim(claimOf(lab.folder.path, plan));
+  await lab.folder.update((state) => ({
+    ...state,
+    plan,
+    down: state.down.filter((name) => name !== node.name),
+  }));
+  process.stdout.write(`${node.name} removed\n`);
+}
+
+function requireRemovable({ plan }: OpenLab, wanted: string): MemberPlan {
+  const node = requireMember(plan, wanted);
+  requireManagedMembers(
+    plan,
+    'remove its members',
+    () => `run "kubelab stop ${node.name}" to take it out of service`,
+  );
+  if (node.kind !== 'node')
+    throw new UsageError(
+      `${node.name} is not a node`,
+      'only nodes can be removed; use "kubelab stop" for other components',
+    );
+
+  const hosted = hostedBy(plan, node.name);
+  if (hosted.length > 0)
+    throw new UsageError(
+      `cannot remove the node: ${node.name} runs ${hosted.map(({ name }) => name).join(', ')}`,
+      `use "kubelab stop ${node.name}${nameFlag(plan)}" to stop it instead`,
+    );
+  if (membersOf(plan, 'node').length === 1)
+    throw new UsageError(`${node.name} is the only node of lab "${plan.name}"`);
+  return node;
 }
 
 /**
@@ -80,21 +112,38 @@ interface RemoveFlags {
 export async function vacate(
   client: KubeClient,
   node: string,
-  flags: RemoveFlags,
+  options: RemoveOptions,
 ): Promise<PersistentVolume[]> {
-  const volumes = await volumesOnlyOn(client, node);
-  if (volumes.length > 0 && !flags['delete-data'])
+  const found = await client.get(Node, { name: node }).catch(ignoring('NotFound'));
+  // If the user has uncordoned the node, the earlier removal was abandoned.
+  const noted = found?.spec?.unschedulable === true ? found.metadata.annotations?.[VOLUMES_TO_DELETE] : '';
+  const uids = [...(noted?.split(',') ?? []), ...(await volumesOnlyOn(client, node)).map(uidOf)];
+  const volumes = (await client.list(PersistentVolume)).items.filter((each) => uids.includes(uidOf(each)));
+  if (volumes.length > 0 && !options['delete-data'])
     throw new UsageError(
       `the data of ${volumes.map(claimNameOf).join(', ')} is stored only on ${node}`,
-      'use "--delete-data" to delete these claims and volumes along with the node',
+      options.dataHint ?? 'use "--delete-data" to delete these claims and volumes along with the node',
     );
-  if (!flags.force) await drain(client, node, flags.timeout);
+
+  const metadata = { annotations: { [VOLUMES_TO_DELETE]: volumes.map(uidOf).join(',') || null } };
+  await client
+    .patch(Node, { name: node }, { metadata, spec: { unschedulable: true } }, { type: 'merge' })
+    .catch((error: unknown) => options.force || ignoring('NotFound')(error));
+
+  const failure = options.force ? undefined : await drain(client, node, options);
+  if (failure !== undefined && options.isLikeMinikube !== true)
+    throw new Error(
+      `${failure} ("--force" removes the node anyway; no PVC was deleted, and "kubectl uncordon ${node}" makes it schedulable again)`,
+    );
+  if (failure !== undefined) warn(`warning: ${failure}`);
   await deleteClaims(client, volumes);
   return volumes;
 }
 
+const uidOf = ({ metadata }: PersistentVolume) => metadata.uid;
+
 /** Removes a node that joined from another folder or machine. Returns false if the cluster has no such node. */
-async function removeJoined(lab: OpenLab, name: string, flags: RemoveFlags): Promise<boolean> {
+async function removeJoined(lab: OpenLab, name: string, flags: RemoveOptions): Promise<boolean> {
   using client = await adminClient(lab);
   const nodes = (await client.list(Node)).items;
   if (!nodes.some(({ metadata }) => metadata.name === name)) return false;
@@ -106,34 +155,50 @@ async function removeJoined(lab: OpenLab, name: string, flags: RemoveFlags): Pro
 }
 
 /**
- * Drains a node as `kubectl drain --ignore-daemonsets --delete-emptydir-data` does: no new pods are placed there, and existing ones are
- * evicted.
+ * Evicts a cordoned node's pods, as `kubectl drain --ignore-daemonsets --delete-emptydir-data` does. Returns the
+ * reason if some are left after the timeout.
  */
-async function drain(client: KubeClient, node: string, timeoutMs: number): Promise<void> {
-  await client
-    .patch(Node, { name: node }, { spec: { unschedulable: true } }, { type: 'merge' })
-    .catch(ignoring('NotFound'));
-  const endMs = performance.now() + timeoutMs;
+async function drain(client: KubeClient, node: string, options: RemoveOptions): Promise<string | undefined> {
+  const endMs = performance.now() + options.timeout;
   for (;;) {
-    const pods = (await client.list(Pod)).items.filter((pod) => pod.spec.nodeName === node && isMovable(pod));
-    if (pods.length === 0) return;
-    if (performance.now() > endMs)
-      throw new Error(
-        `${pods.length} pods are still on ${node}: ${pods.map((pod) => pod.metadata.name).join(', ')} ` +
-          `("--force" removes the node anyway; no PVC was deleted, and "kubectl uncordon ${node}" makes it schedulable again)`,
-      );
-    for (const { metadata } of pods) {
-      if (metadata.deletionTimestamp !== undefined) continue;
-      const ref = { name: metadata.name, namespace: metadata.namespace ?? '' };
-      await client
-        .createSubresource(Pod, ref, 'eviction', { apiVersion: 'policy/v1', kind: 'Eviction', metadata: ref })
+    const pods = await movablePods(client, node);
+    const { status } = (await client.get(Node, { name: node }).catch(ignoring('NotFound'))) ?? {};
+    const isUnreachable = status?.conditions?.some(
+      (each) => each.type === 'Ready' && each.status === 'Unknown',
+    );
+    if (pods.length === 0 || isUnreachable === true) return undefined;
+
+    const reasons = new Set<string>();
+    for (const pod of pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined))
+      await evict(client, pod, options).catch((error: unknown) => {
+        if (isStatus(error, 'NotFound')) return;
         // TooManyRequests means that a PodDisruptionBudget blocks the eviction for now.
-        .catch(ignoring('NotFound', 'TooManyRequests'));
-    }
+        if (options.isLikeMinikube !== true && !isStatus(error, 'TooManyRequests')) throw error;
+        const cause = error instanceof ApiError ? error.status.details?.causes?.[0]?.message : undefined;
+        reasons.add(cause ?? errorMessage(error));
+      });
+
+    const names = pods.map((pod) => pod.metadata.name).join(', ');
+    if (performance.now() > endMs)
+      return [`${pods.length} pods are still on ${node}: ${names}`, ...reasons].join('. ');
     await delay(DRAIN_POLL_MS);
   }
 }
 
-function isMovable(pod: Pod): boolean {
-  return !isMirrorPod(pod) && !pod.metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet');
+function evict(client: KubeClient, pod: Pod, { isLikeMinikube }: RemoveOptions): Promise<unknown> {
+  const ref = refOf(pod);
+  if (isLikeMinikube === true) return client.delete(Pod, ref, { gracePeriodSeconds: 1 });
+  return client.createSubresource(Pod, ref, 'eviction', {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: ref,
+  });
+}
+
+const refOf = ({ metadata: { name, namespace = '' } }: Pod) => ({ name, namespace });
+
+async function movablePods(client: KubeClient, node: string): Promise<Pod[]> {
+  const isMovable = (pod: Pod) =>
+    !isMirrorPod(pod) && !pod.metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet');
+  return (await client.list(Pod)).items.filter((pod) => pod.spec.nodeName === node && isMovable(pod));
 }
