@@ -1,8 +1,10 @@
 /** Tables that `npm run weave` generates from the sources. A document shows one between `<!-- table: NAME -->` and `<!-- /table -->`. */
 import { definitionNames, definitionOf } from '@kubelab/api/server';
 import { type Feature, FEATURE_GAPS, KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
+import { type Choice, REQUIREMENTS } from '@kubelab/lab/plan';
 import { parse } from 'yaml';
 import { conditionText, GAPS } from '../packages/apiserver/src/unimplemented/gaps.ts';
+import { flagText } from '../packages/cli/src/up/compatibility.ts';
 import { CAUSES, SEVERITIES } from '../packages/inspect/src/core/why/causes.ts';
 import { read } from './excerpts.ts';
 import { flagReference } from './flag-reference.ts';
@@ -62,10 +64,27 @@ function gatesWithoutEffect(): Rows {
   ];
 }
 
+function requirements(): Rows {
+  const rows = REQUIREMENTS.map(({ when, needs: [choice, ...allowed] }) => [
+    Object.entries(when)
+      .map(([name, value]) => codes([flagText(name as Choice, value as never)]))
+      .join(' with '),
+    allowed
+      .map((value) => (value === false ? 'no ' : '') + codes([flagText(choice, value || true)]))
+      .join(' or '),
+  ]);
+  const groups = Map.groupBy(rows, ([when = '']) => when);
+  return [
+    ['Option', 'Requires'],
+    ...[...groups].map(([when, group]) => [when, group.map(([, needs]) => needs).join('; ')]),
+  ];
+}
+
 /** Each entry returns the rows of one table, or Markdown with several tables. */
 const TABLES: Readonly<Record<string, () => Rows | string>> = {
   'command-flags': () => flagReference('commands'),
   'component-flags': () => flagReference('components'),
+  'compatible-options': requirements,
   'dropped-fields': droppedFields,
   'feature-gates-with-effect': gatesWithEffect,
   'feature-gates-without-effect': gatesWithoutEffect,

@@ -1,10 +1,12 @@
+// needs: engine
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, suite, test } from 'node:test';
+import { after, before, suite, test } from 'node:test';
 import { getCondition, type Node, type Pod } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
 import { writeDebianImage } from '../support/debian-image.ts';
+import { reserveEngine, startEngine } from '../support/engine.ts';
 import { TestLab } from '../support/lab.ts';
 import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
@@ -111,9 +113,21 @@ function unavailable(): string | false {
   return busybox === undefined ? 'no static busybox is installed' : false;
 }
 
-suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_000 }, () => {
-  const lab = new TestLab('cni');
-  after(() => lab.remove());
+for (const driver of ['netns', 'docker']) {
+  const skip = unavailable() || (driver === 'docker' && (await reserveEngine()));
+  suite(`a ${driver} lab with the user's CNI plugin`, { skip, timeout: 900_000 }, () =>
+    testOwnPlugin(driver),
+  );
+}
+
+function testOwnPlugin(driver: string): void {
+  const lab = new TestLab(`cni-${driver}`);
+  let stopEngine = () => Promise.resolve();
+  before(async () => void (driver === 'docker' && (stopEngine = await startEngine())));
+  after(async () => {
+    await lab.remove();
+    await stopEngine();
+  });
   const apply = (input: string) => lab.kubectlOk(['apply', '-f', '-'], { input });
   const nodes = async () => (await lab.json<{ items: Node[] }>(['get', 'nodes'])).items;
   const addressOf = (node: Node | undefined) => node?.status?.addresses?.[0]?.address;
@@ -137,8 +151,8 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
 
   test('up --cni none succeeds with NotReady nodes, and explains the next step', async () => {
     const size = ['--etcd', '1', '--apiservers', '1', '--nodes', '2', '--timings', 'light'];
-    const said = await lab.ok(['up', '--driver', 'netns', '--yes', '--cni', 'none', ...size], {
-      timeoutMs: 240_000,
+    const said = await lab.ok(['up', '--driver', driver, '--yes', '--cni', 'none', ...size], {
+      timeoutMs: 600_000,
     });
     assert.match(said, /No CNI plugin is installed on node-1.*node-2/);
     for (const { status } of await nodes()) {
@@ -255,7 +269,7 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
     assert.doesNotMatch(await lab.ok(['start'], { timeoutMs: 240_000 }), /No CNI plugin/);
     await assertConnected();
   });
-});
+}
 
 /** Like the installers of Istio and Linkerd, this copies a program and edits the network file. */
 const CHAIN = `set -e

@@ -221,7 +221,8 @@ export const minikube: Command = {
       return (await runCall(readCall(argv))) ?? 0;
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      warn(`Error: ${errorMessage(error)}${error.hint === undefined ? '' : `\nHint: ${error.hint}`}`);
+      const text = `Error: ${errorMessage(error)}${error.hint === undefined ? '' : `\nHint: ${error.hint}`}`;
+      warn(withMinikubeFlags(text));
       return error instanceof ExitError ? error.exitCode : EXIT.usage;
     }
   },
@@ -239,6 +240,13 @@ async function runCall({ path, flags, words }: ReturnType<typeof readCall>): Pro
     given ?? (process.env.MINIKUBE_PROFILE || (await readDefaults())['profile'] || DEFAULT_PROFILE),
   );
   return HANDLERS[path]({ profile, flags, words });
+}
+
+/** The errors about settings that do not work together name the flags of `kubelab up`. */
+function withMinikubeFlags(text: string): string {
+  return text
+    .replaceAll(/"--cni none"( \(disableDefaultCNI\))?/g, '"--cni=false"')
+    .replaceAll('"--runtime ', '"--container-runtime ');
 }
 
 function lacksCluster(profile: string): string {

@@ -18,7 +18,10 @@ export async function readKindFile(path: string | undefined, bytesMax: number) {
 /** Rewrites the hints of driver errors to mention the environment variable, because kind has no `--driver` flag. */
 export function withKindHint(error: unknown): unknown {
   if (error instanceof WrongDriverError)
-    return new UsageError(error.message, `set ${DRIVER_VARIABLE} to ${error.drivers.join(' or ')}`);
+    return new UsageError(
+      error.message.replace(/"--cni none" \((\w+)\)/, '$1'),
+      `set ${DRIVER_VARIABLE} to ${error.drivers.join(' or ')}`,
+    );
   if (!(error instanceof EngineError)) return error;
   const netns = process.platform === 'linux' ? 'netns (as root) or ' : '';
   return new UsageError(error.summary, `${error.fix}, or set ${DRIVER_VARIABLE} to ${netns}hollow`);

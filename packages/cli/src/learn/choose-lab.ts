@@ -8,7 +8,7 @@ import { attempt, UsageError } from '@kubelab/component-base';
 import { LabFolder, type OpenLab } from '@kubelab/lab';
 import { discoverEngine, obstacleOf, threadedObstacle, WAKING_MS } from '@kubelab/lab/docker';
 import type { Obstacle } from '@kubelab/lab/plan';
-import { describeDriver, describeLab, DRIVER_NAMES } from '@kubelab/lab/plan';
+import { describeLab, DRIVER_NAMES, workTogether } from '@kubelab/lab/plan';
 import { isBuiltIn, type Lesson, oneLine, readPlace, requirementsOf, writePlace } from '@kubelab/learn';
 
 export const DEFAULT_LAB = 'learn';
@@ -87,9 +87,11 @@ export async function requireSuitable(lab: OpenLab, lesson: Lesson, { driver }: 
   );
 }
 
-/** Reports whether `--driver` is unset or selects a driver that runs nodes in a container engine. */
+/** Reports whether `--driver` is unset or selects a driver that supports systemd. */
 function allowsSystemd(driver: string | undefined): boolean {
-  const able: readonly string[] = DRIVER_NAMES.filter((each) => describeDriver(each).needsEngine);
+  const able: readonly string[] = DRIVER_NAMES.filter((each) =>
+    workTogether({ driver: each, init: 'systemd' }),
+  );
   return driver === undefined || able.includes(driver);
 }
 

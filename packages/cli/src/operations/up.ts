@@ -31,7 +31,7 @@ import type { Reporter } from '../reporter.ts';
 import { usableDriver } from '../up/choose-driver.ts';
 import { chooseParts } from '../up/choose-parts.ts';
 import { chooseRuntime, requireCrio } from '../up/choose-runtime.ts';
-import { requireCniSupport } from '../up/cni.ts';
+import { requireCompatible } from '../up/compatibility.ts';
 import { chooseAddons, unavailableAddons } from '../up/core/addons.ts';
 import { describeChanges } from '../up/core/changes.ts';
 import { keptMembers } from '../up/core/kept-settings.ts';
@@ -203,7 +203,7 @@ export async function resolveRequest(
   const isStale = known?.usesHostPrograms === true && known.gaps.length > 0;
   const { driver, gaps = [] } =
     current === undefined || isStale ? await usableDriver(current?.driver ?? wanted.driver, choice) : current;
-  requireCniSupport({ ...wanted, driver });
+  requireCompatible({ ...wanted, driver }, settings, given);
   requireHosts(driver, wanted, current);
   const config = withinDriverLimits(given, describeDriver(driver), tell);
   const proxy = proxyChoice(settings, { ...current, ...proxyOfFile(config, current, tell) });

@@ -26,10 +26,11 @@ import { findProgram, isProgram } from '@kubelab/lab/processes';
 import { clientOfStore } from '../cluster/clients.ts';
 import { flagProblem, splitKubeletArg } from '../core/kubelet-args.ts';
 import { unchangeable } from '../core/up-errors.ts';
+import { requireCompatible } from './compatibility.ts';
 import type { UpFlags } from './flags.ts';
 import { checkVersions, type ProgramVersion } from './upstream-versions.ts';
 
-type Wanted = Pick<LabRequest, 'driver' | 'light' | 'controlPlanePods' | 'ipFamily' | 'network'>;
+type Wanted = Pick<LabRequest, 'driver' | 'init' | 'light' | 'controlPlanePods' | 'ipFamily' | 'network'>;
 
 const ANSWER_MS = 60_000;
 
@@ -55,13 +56,9 @@ export async function chooseParts(
   if (config.upstreamDir !== undefined && parts.length === 0)
     warn('warning: upstreamDir is ignored, because no component runs from an upstream binary');
   const store = storeOf(flags, config) ?? current?.store;
-  if (parts.length > 0 && wanted.light === true)
-    throw new UsageError(
-      'a light lab runs in one process, so it cannot use upstream binaries',
-      'remove "--light" or "--upstream"',
-    );
-  if (parts.length > 0) requireProcesses("upstream's programs", wanted);
-  if (store !== undefined) requireProcesses('an external etcd', wanted);
+  const controlPlane = wanted.controlPlanePods === true ? 'pods' : 'processes';
+  const outside = { upstream: parts.length > 0, store: store !== undefined };
+  requireCompatible({ ...wanted, controlPlane, ...outside }, flags, config);
   if (store !== undefined && (parts.includes('etcd') || (flags.etcd ?? config.etcd) !== undefined))
     throw new UsageError(
       'a lab with "--store" has no etcd members of its own',
@@ -133,19 +130,6 @@ function requireFiles({ extraArgs, componentMounts }: PartChoices, { controlPlan
 
 function unlessEmpty<T extends object>(value: T): T | undefined {
   return Object.keys(value).length === 0 ? undefined : value;
-}
-
-function requireProcesses(what: string, { driver, controlPlanePods }: Wanted): void {
-  if (driver === 'docker')
-    throw new UsageError(
-      `the docker driver runs components in containers, so it cannot use ${what}`,
-      'use "--driver netns" or "--driver hollow"',
-    );
-  if (controlPlanePods === true)
-    throw new UsageError(
-      `a control plane that runs as pods cannot use ${what}`,
-      'remove "--control-plane pods"',
-    );
 }
 
 /**

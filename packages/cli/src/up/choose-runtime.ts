@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
-import { describeDriver, type DriverName, type NodeRuntime } from '@kubelab/lab/plan';
+import type { DriverName, NodeRuntime } from '@kubelab/lab/plan';
 import { CRIO_PROGRAMS_FOLDER, isProgram, missingTools } from '@kubelab/lab/processes';
-import { WrongDriverError } from '../core/up-errors.ts';
+import { requireCompatible } from './compatibility.ts';
 
 /** containerd, its shim, and the client that imports images. */
 const CONTAINERD = ['containerd', 'containerd-shim-runc-v2', 'ctr'];
@@ -28,12 +28,7 @@ export async function requireCrio(
   driver: DriverName,
   missing: (names: readonly string[]) => Promise<readonly string[]> = missingTools,
 ): Promise<void> {
-  if (!describeDriver(driver).usesHostPrograms)
-    throw new WrongDriverError(
-      `CRI-O runs only on nodes that use this machine's programs; the ${driver} driver's nodes do not`,
-      'use "--driver netns"',
-      ['netns'],
-    );
+  requireCompatible({ driver, runtime: 'crio' });
   const hasOwnConmon = await isProgram(join(CRIO_PROGRAMS_FOLDER, 'conmon'));
   const absent = await missing(['crio', 'pinns', ...(hasOwnConmon ? [] : ['conmon'])]);
   if (absent.length > 0)

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { after, test } from 'node:test';
 import { planLab } from '@kubelab/lab/plan';
 import { testAllocator } from '@kubelab/lab/testing';
-import { requireCniSupport } from './cni.ts';
+import { requireCompatible } from './compatibility.ts';
 import type { UpFlags } from './flags.ts';
 import { readConfigFile } from './config-file.ts';
 import { ignoredSettings, requestOf } from './request.ts';
@@ -65,9 +65,9 @@ test('a lab with `cni: none` needs real nodes and containerd, and keeps its CNI 
   assert.equal(requestOf('lab', {}, usual, undefined).cni, 'kubelab');
 
   const wanted = { ...requestOf('lab', { cni: 'none' }, none, undefined), driver: 'docker' } as const;
-  requireCniSupport(wanted);
-  assert.throws(() => requireCniSupport({ ...wanted, driver: 'hollow' }), /requires real nodes/);
-  assert.throws(() => requireCniSupport({ ...wanted, runtime: 'docker' }), /requires containerd/);
+  requireCompatible(wanted);
+  assert.throws(() => requireCompatible({ ...wanted, driver: 'hollow' }), /requires real nodes/);
+  assert.throws(() => requireCompatible({ ...wanted, runtime: 'docker' }), /requires containerd/);
   const plan = planLab(wanted, testAllocator());
   assert.equal(requestOf('lab', { nodes: 4 }, none, plan).cni, 'none');
   assert.throws(() => requestOf('lab', { cni: 'kubelab' }, none, plan), /was created with "--cni none"/);

@@ -4,7 +4,9 @@ import {
   type Defined,
   type DriverName,
   HOLLOW_NODES_MAX,
+  hasChoices,
   hostCount,
+  IMPLIED_DEFAULTS,
   isChangeable,
   type LabConfig,
   type LabPlan,
@@ -20,6 +22,7 @@ import {
 import { readKubeletArgs, requireValidMarks } from '../core/kubelet-args.ts';
 import { WrongDriverError } from '../core/up-errors.ts';
 import { apiListener } from './api-listener.ts';
+import { requireCompatible } from './compatibility.ts';
 import { nodesOfRequest } from './core/node-order.ts';
 import type { UpFlags } from './flags.ts';
 import { requireUnchanged, requireValid, settingsOfFlags } from './setting-values.ts';
@@ -28,10 +31,6 @@ import { requireUnchanged, requireValid, settingsOfFlags } from './setting-value
 const DEFAULTS = Object.fromEntries(
   SETTING_LIST.filter((setting) => !isChangeable(setting)).map((setting) => [setting.name, setting.default]),
 ) as Pick<LabRequest, 'timings' | 'nodes' | 'etcd' | 'apiservers' | 'nodeCpu' | 'nodeMemory'>;
-/** The different defaults with `--light`, `--cni none` and `--init systemd`. */
-const LIGHT = { driver: 'hollow', timings: 'light', nodes: 1, etcd: 1, apiservers: 1 } as const;
-const OWN_CNI = { runtime: 'containerd' } as const;
-const SYSTEMD = { driver: 'docker', runtime: 'containerd', timings: 'repair' } as const;
 
 /**
  * Merges the settings for a lab. In order of precedence they come from the flags, the file, the existing lab and the defaults. Throws usage
@@ -45,14 +44,14 @@ export function requestOf(
 ): Omit<LabRequest, 'driver'> & { readonly driver: DriverName | undefined } {
   const given = givenSettings(flags, keepsNetwork(config, current) ? { ...config, cni: undefined } : config);
   const existing = current && existingSettings(current);
-  const { light, cni, init } = { ...existing, ...given };
+  const chosen = { ...existing, ...given };
+  const implied = IMPLIED_DEFAULTS.filter(([when]) => hasChoices(chosen, when)).map(
+    ([, defaults]) => defaults,
+  );
   const settings = {
     ...DEFAULTS,
-    ...(light === true && LIGHT),
-    ...(cni === 'none' && OWN_CNI),
-    ...(init === 'systemd' && SYSTEMD),
-    ...existing,
-    ...given,
+    ...pickSettings(Object.assign({}, ...implied) as SettingValues, () => true),
+    ...chosen,
   };
   const check = (...names: (keyof SettingValues)[]) => {
     for (const each of names) {
@@ -63,9 +62,8 @@ export function requestOf(
   };
   // Of several mistakes, the most basic one is reported. The last line checks all settings.
   requireValid('driver', given);
-  if (light === true) requireLightSupport(given);
   check('light');
-  if (light === true && settings.apiservers > (existing?.apiservers ?? Infinity))
+  if (settings.light === true && settings.apiservers > (existing?.apiservers ?? Infinity))
     throw new UsageError(
       'API servers cannot be added to a light lab',
       'set --apiservers when you create the lab',
@@ -74,8 +72,8 @@ export function requestOf(
   check('driver', 'etcd', 'runtime', 'ipFamily');
   requireValidMarks(config.nodes ?? []);
   check('cni', 'init');
-  if (init === 'systemd') requireSystemdSupport(settings);
   check('timings', 'nodes', ...(Object.keys(given) as (keyof SettingValues)[]));
+  requireCompatible(settings, flags, config);
 
   const controlPlanePods = settings.controlPlane === 'pods';
   const { workers, ...ofFile } = nodesOfRequest(
@@ -158,31 +156,6 @@ function switches(
   return all.length === 0 ? undefined : all;
 }
 
-/** Throws a usage error for the settings that a light lab, whose members share one process, cannot have. */
-function requireLightSupport({ controlPlane, driver, etcd = 1, apiservers = 1 }: SettingValues): void {
-  if (controlPlane === 'pods')
-    throw new UsageError(
-      'the control plane of a light lab is one process, so it cannot run as pods',
-      'use either a light lab or "--control-plane pods"',
-    );
-  if (Math.max(etcd, apiservers) > 1 && driver === 'docker')
-    throw new UsageError(
-      'a light lab with the docker driver can have only one etcd member and one API server',
-      'use "--driver netns" or "--driver hollow" for more',
-    );
-}
-
-function requireSystemdSupport({ driver, runtime }: SettingValues): void {
-  if (driver !== SYSTEMD.driver)
-    throw new WrongDriverError(
-      `"--init systemd" is not supported by the ${driver} driver, because each node has to be a container`,
-      'use "--driver docker"',
-      ['docker'],
-    );
-  if (runtime !== SYSTEMD.runtime)
-    throw new UsageError('"--init systemd" requires containerd', 'use "--runtime containerd"');
-}
-
 /**
  * Throws a usage error if the lab has too many nodes for a driver that runs containers. kubelab does not switch to hollow nodes
  * automatically in this case.
@@ -196,18 +169,13 @@ export function requireRoom({ driver, nodes }: ReturnType<typeof requestOf>): vo
   );
 }
 
-/** Throws a usage error if the control plane should run as pods, but this driver's nodes cannot run it. */
+/** Throws a usage error if the control plane runs as pods, and its nodes cannot take more API servers. */
 export function requireHosts(
   driver: DriverName,
   { controlPlanePods, apiservers }: Pick<LabRequest, 'controlPlanePods' | 'apiservers'>,
   current: LabPlan | undefined,
 ): void {
   if (controlPlanePods !== true) return;
-  if (driver === 'hollow')
-    throw new UsageError(
-      'hollow nodes run no containers, so they cannot run the control plane',
-      'use "--driver docker" or "--driver netns"; without "--control-plane", components are still shown as pods',
-    );
   // Reject a request to add API servers, because a container's host names and mounts are fixed when it is created.
   if (driver === 'docker' && current !== undefined && apiservers > membersOf(current, 'apiserver').length)
     throw new UsageError(

@@ -1,4 +1,13 @@
 /** A lab's plan, and everything that is derived from it without I/O: addresses, command lines and timings. */
+export {
+  type Choice,
+  type Choices,
+  hasChoices,
+  IMPLIED_DEFAULTS,
+  REQUIREMENTS,
+  unmetRequirements,
+  workTogether,
+} from '../core/combinations.ts';
 export { COMPOSE_LAB, COMPOSE_PORTS, composePlan } from '../compose/plan.ts';
 export * from '../core/addon-pods.ts';
 export * from '../core/built-in-addons.ts';

@@ -3,7 +3,7 @@ import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import {
   DRIVER_NAMES,
   type DriverName,
-  describeDriver,
+  workTogether,
   KIND_EXTRAS,
   KIND_WORKLOADS,
   type KindAddon,
@@ -104,7 +104,7 @@ function initOf(env: NodeJS.ProcessEnv, driver: DriverName | undefined): LabConf
   const wanted = env[INIT_VARIABLE] || 'kubelab';
   if (wanted === 'kubelab') return undefined;
   if (wanted !== 'systemd') throw new Error(`invalid ${INIT_VARIABLE} "${wanted}": use kubelab or systemd`);
-  if (driver !== undefined && !describeDriver(driver).needsEngine)
+  if (!workTogether({ driver, init: wanted }))
     throw new Error(`${INIT_VARIABLE}=systemd needs the docker driver, but ${DRIVER_VARIABLE} is ${driver}`);
   return wanted;
 }
@@ -118,7 +118,7 @@ function hasControlPlanePods(
   if (wanted === 'processes') return false;
 
   if (wanted !== 'pods') throw new Error(`invalid ${PODS_VARIABLE} "${wanted}": use processes or pods`);
-  if (driver !== undefined && !describeDriver(driver).hasContainers)
+  if (!workTogether({ driver, controlPlane: wanted }))
     throw new Error(
       `${PODS_VARIABLE}=pods needs nodes that run containers, but ${DRIVER_VARIABLE} is ${driver}`,
     );
