@@ -56,9 +56,9 @@ export function requireMember(plan: LabPlan, name: string): MemberPlan {
   const names = plan.members.map((each) => each.name);
   const near = nearest(name, names);
   const hint = near === undefined ? `members: ${listNames(names)}` : `did you mean ${near}?`;
-  const like = describeLab(plan).hasSystemd
-    ? undefined
-    : NAMES_IN_COURSES.find(([pattern]) => pattern.test(name))?.[1];
+  const like = describeLab(plan).suggestsPresets
+    ? NAMES_IN_COURSES.find(([pattern]) => pattern.test(name))?.[1]
+    : undefined;
   throw new UsageError(
     `no member "${name}" in lab "${plan.name}"`,
     like === undefined

@@ -23,7 +23,7 @@ const UP = {
     const name = labName(config.name);
     const started = await upLab({ name, settings: flags, config, isForTests }, terminalReporter());
     const { plan } = started.lab;
-    if (describeLab(plan).hasSystemd) {
+    if (describeLab(plan).getsNodeTools) {
       const { installOnNodes, NODE_TOOLS } = await import('../kubectl/on-nodes.ts');
       const problems = await installOnNodes(started.lab, NODE_TOOLS, { consent: flags.yes ? 'yes' : 'ask' });
       for (const problem of problems) warn(`warning: ${problem}`);

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage, harmless, UsageError } from '@kubelab/component-base';
 import { LabFolder, openFolder, type OpenLab, requireMember, setDown } from '@kubelab/lab';
 import { takeCreationLock } from '@kubelab/lab/folder';
-import { describeLab, isLessonLab, LESSON_NODES, type MemberPlan } from '@kubelab/lab/plan';
+import { describeLab, LESSON_NODES, type MemberPlan } from '@kubelab/lab/plan';
 import { findProgram } from '@kubelab/lab/processes';
 import { FIRST_READY } from '@kubelab/lab/saves';
 import { ensureTutor, firstMachine, type Host, type Lesson, readPlace } from '@kubelab/learn';
@@ -41,7 +41,7 @@ export async function findLessonLab({ name, driver }: LessonLabOptions): Promise
   const folder = new LabFolder(name);
   if ((await folder.read()) === undefined) return undefined;
   const lab = await openFolder(folder);
-  if (!describeLab(lab.plan).hasControlPlane || !isLessonLab(lab.plan))
+  if (!describeLab(lab.plan).hasControlPlane || !describeLab(lab.plan).isForLessons)
     throw new UsageError(
       `lab "${name}" was not created for lessons, and a lesson would reset it`,
       'choose another --name',

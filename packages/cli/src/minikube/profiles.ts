@@ -1,7 +1,7 @@
 /** Finds the labs behind minikube's profiles. */
 import { UsageError } from '@kubelab/component-base';
 import { labNames, openForRemoval, openLab, type OpenLab } from '@kubelab/lab';
-import { type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { describeLab, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { abbreviate } from '../kind/core/names.ts';
 import { EXIT, ExitError } from './core/output.ts';
 
@@ -31,8 +31,7 @@ export async function profileLabs(): Promise<OpenLab[]> {
   const labs: OpenLab[] = [];
   for (const name of await labNames()) {
     const lab = await openForRemoval(name);
-    if (lab?.plan.storageProvisioner === 'k8s.io/minikube-hostpath' && lab.plan.context !== undefined)
-      labs.push(lab);
+    if (lab !== undefined && describeLab(lab.plan).isMinikubeProfile) labs.push(lab);
   }
   return labs;
 }

@@ -33,6 +33,26 @@ suite('the description of a lab', () => {
     );
   });
 
+  test('the capabilities of the presets follow from the fields that released versions have stored', () => {
+    const names = [
+      'hasDefaultStorageClass',
+      'getsNodeTools',
+      'suggestsPresets',
+      'isMinikubeProfile',
+    ] as const;
+    const of = (fields: Partial<LabPlan>) =>
+      names.filter((name) => describeLab({ ...testPlan(), ...fields })[name]);
+    const minikube = { storageProvisioner: 'k8s.io/minikube-hostpath', context: 'dev' } as const;
+    assert.deepEqual(of({}), ['hasDefaultStorageClass', 'suggestsPresets']);
+    assert.deepEqual(of({ init: 'systemd' }), ['getsNodeTools']);
+    assert.deepEqual(of({ ...minikube, context: undefined }), of({}));
+    assert.deepEqual(of({ ...minikube, init: 'systemd' }), [
+      'hasDefaultStorageClass',
+      'getsNodeTools',
+      'isMinikubeProfile',
+    ]);
+  });
+
   test('canRebuildEtcd is true only if the lab runs etcd-lite outside static pods', () => {
     const requests = [
       {},

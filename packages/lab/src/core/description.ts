@@ -4,6 +4,7 @@
  */
 import { oncePer, UsageError } from '@kubelab/component-base';
 import type { Gap } from './gaps.ts';
+import { isLessonLab } from './node-names.ts';
 import {
   type DriverName,
   type JoinedLab,
@@ -135,7 +136,21 @@ interface RequiredCapabilities {
   readonly servesRaftLog: boolean;
 }
 
-export interface LabDescription extends DriverCapabilities, RequiredCapabilities {
+/** What follows from the kind of cluster that a lab imitates. A plan stores only the settings of its preset. */
+interface PresetCapabilities {
+  /** False if the lab starts without one, as a kubeadm cluster does. */
+  readonly hasDefaultStorageClass: boolean;
+  /** Whether `up` installs the tools that exercises for kubeadm use on the nodes. */
+  readonly getsNodeTools: boolean;
+  /** Whether an unknown node name from a course leads to a hint about `--like`. */
+  readonly suggestsPresets: boolean;
+  /** Whether `kubelab minikube` finds the lab. The name of its profile is the plan's `context`. */
+  readonly isMinikubeProfile: boolean;
+  /** Whether the lab was created for lessons, which reset it and run other people's scripts in it. */
+  readonly isForLessons: boolean;
+}
+
+export interface LabDescription extends DriverCapabilities, PresetCapabilities, RequiredCapabilities {
   readonly members: readonly MemberDescription[];
   /** The kernel features that the nodes lack. */
   readonly gaps: readonly Gap[];
@@ -207,6 +222,7 @@ function resolve(plan: LabPlan): LabDescription {
   const etcd = members.filter(({ kind }) => kind === 'etcd');
   return {
     ...driver,
+    ...presetCapabilities(plan),
     members,
     gaps: plan.gaps ?? [],
     cluster: plan.joined?.lab ?? plan.name,
@@ -234,6 +250,18 @@ function resolve(plan: LabPlan): LabDescription {
     keepsPodsWithoutNode: isOwn('controller-manager'),
     tokenKey: plan.light === true ? 'ec' : 'rsa',
     remote: plan.joined,
+  };
+}
+
+function presetCapabilities(plan: LabPlan): PresetCapabilities {
+  const { init, storageProvisioner, context } = plan;
+  const isLikeKubeadm = init === 'systemd';
+  return {
+    hasDefaultStorageClass: !isLikeKubeadm || storageProvisioner !== undefined,
+    getsNodeTools: isLikeKubeadm,
+    suggestsPresets: !isLikeKubeadm,
+    isMinikubeProfile: storageProvisioner === 'k8s.io/minikube-hostpath' && context !== undefined,
+    isForLessons: isLessonLab(plan),
   };
 }
 

@@ -316,10 +316,10 @@ function addonsFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
 
 /** Returns the flags for the controllers that exist only in kubelab. */
 function addonSettings(plan: LabPlan) {
-  const { hasPodNetwork, hasBuiltInRoles, hasSystemd, canShowDnsDeployment } = describeLab(plan);
+  const { hasPodNetwork, hasBuiltInRoles, hasDefaultStorageClass, canShowDnsDeployment } = describeLab(plan);
   return {
     // A kubeadm cluster has no default class, so a claim without a class binds to a volume that the administrator has created.
-    'default-storage-class': hasSystemd && plan.storageProvisioner === undefined ? false : undefined,
+    'default-storage-class': hasDefaultStorageClass ? undefined : false,
     'default-storage-provisioner': plan.storageProvisioner,
     'built-in-provisioner': hasAddon(plan, 'storage') ? undefined : false,
     'kind-addons': hasKindObjects(plan) || undefined,

@@ -1,6 +1,7 @@
 /**
- * The settings of `kubelab up`. A new setting only needs an entry in `SETTINGS`. The table determines the flags of `up`, the keys of the
- * configuration file, the fields of the plan, and the flags that carry a setting to its component. Pure.
+ * The settings of `kubelab up`. The table `SETTINGS` determines the flags of `up`, the keys of the
+ * configuration file, the fields of the plan, and the flags that carry a setting to its component. A single value
+ * only needs an entry. The package's README lists what a compound setting needs. Pure.
  */
 import { IPVS_SCHEDULERS, PROXY_MODES } from '@kubelab/kube-proxy/mode-names';
 
