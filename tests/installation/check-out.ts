@@ -21,6 +21,9 @@ export const RELEASES: Readonly<Record<string, readonly Format[]>> = {
 /** The last release whose nodes had no volumes for their own files. */
 export const WITHOUT_KEPT_FOLDERS = '58443899';
 
+/** The release that hid a node's files below its new volumes on podman. */
+export const HIDING_FILES = '8107e705';
+
 /** Returns the reason to skip a test that needs this commit, or false. */
 export async function commitMissing(commit: string): Promise<string | false> {
   const { code } = await execute('git', ['-C', ROOT, 'cat-file', '-e', commit]);

@@ -34,6 +34,22 @@ export async function pathWithFault(folder: string, pattern: string, action: str
   return `${folder}:${process.env.PATH}`;
 }
 
+/** Makes this process use such a wrapper until the result is disposed of. */
+export async function breakDocker(folder: string, pattern: string, action: string): Promise<Disposable> {
+  const { PATH } = process.env;
+  process.env.PATH = await pathWithFault(join(folder, 'programs'), pattern, action);
+  return { [Symbol.dispose]: () => void Object.assign(process.env, { PATH }) };
+}
+
+/** Files for the test image. As in the real image, an engine copies them into a node's new volumes. */
+export const IMAGE_FILES = [
+  'var/lib/dpkg/status',
+  'var/cache/old',
+  'var/mail/old',
+  'root/.profile',
+  'home/node/a',
+];
+
 /** Every lab keeps these folders. */
 const USUAL = [
   '/mnt/data',

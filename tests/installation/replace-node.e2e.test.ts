@@ -15,7 +15,7 @@ import { replaceNode, settleReplacements } from '../../packages/lab/src/drivers/
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { execute, ownName } from '../support/lab.ts';
 import { findBusybox, writeTestImage } from '../support/test-image.ts';
-import { pathWithFault } from './node-files.ts';
+import { breakDocker, IMAGE_FILES } from './node-files.ts';
 
 const busybox = findBusybox();
 const skip = (busybox === undefined && 'no static busybox is installed') || (await reserveEngine());
@@ -31,8 +31,6 @@ b"; echo bytes >"$(printf '/tmp/\\351\\200')"; rm /www/index.html; ln -s /data /
 const DESCRIBE = `find /data /home /opt/hard /root /soft /tmp /var /www /etc/passwd \\
     -exec stat -c '%n %F %a %u:%g' {} + | sort | cat -v
   cat /tmp/* /opt/hard /etc/passwd /root/* /root/.profile /home/*/a; md5sum /var/lib/shop/*`;
-/** As in the real image, these folders have content, which an engine copies into a new volume. */
-const IMAGE_FILES = ['var/lib/dpkg/status', 'var/cache/old', 'var/mail/old', 'root/.profile', 'home/node/a'];
 
 suite("replacing a node's container", { skip, timeout: 900_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-replace-'));
@@ -71,13 +69,6 @@ suite("replacing a node's container", { skip, timeout: 900_000 }, () => {
     assert.equal(await inside(DESCRIBE), description);
   };
 
-  /** Until it is disposed of, `action` runs instead of the `docker` commands that match the pattern. */
-  const breakDocker = async (pattern: string, action: string) => {
-    const { PATH } = process.env;
-    process.env.PATH = await pathWithFault(join(folder, 'programs'), pattern, action);
-    return { [Symbol.dispose]: () => void Object.assign(process.env, { PATH }) };
-  };
-
   before(async () => {
     stopEngine = await startEngine();
     await writeTestImage(join(folder, 'image.tar'), busybox ?? '', { name: image, files: IMAGE_FILES });
@@ -97,7 +88,10 @@ suite("replacing a node's container", { skip, timeout: 900_000 }, () => {
 
   test('it is refused if a new mount would hide files, and nothing is written to the host', async () => {
     await mkdir(join(folder, 'host'));
-    await assertRefused([`--volume=${folder}/host:/data`], /the new mount at \/data would hide/);
+    await assertRefused(
+      [`--volume=${folder}/host:/data`],
+      /the new mount at \/data would hide .*change the mount$/,
+    );
     assert.deepEqual(readdirSync(join(folder, 'host')), []);
   });
 
@@ -110,7 +104,7 @@ suite("replacing a node's container", { skip, timeout: 900_000 }, () => {
       ['exec*-xpf*', 'cat >/dev/null', /the copy of \/\S+ (is missing|differs)/],
       ['exec*-xpf*', 'LC_ALL=C sed s/^299999$/299990/ | "$docker" "$@"', /\/var\/lib\/shop\/\w+ differs/],
     ] as const) {
-      using _fault = await breakDocker(pattern, action);
+      using _fault = await breakDocker(folder, pattern, action);
       await assertRefused(kept, reason);
     }
   });
@@ -129,7 +123,11 @@ suite("replacing a node's container", { skip, timeout: 900_000 }, () => {
 
   test('files move into new volumes, and are still the same after the next replacement', async () => {
     // A failed attempt of version 0.6.0 left its volumes behind.
-    await docker('run', '--rm', '--network=none', ...kept, image, 'touch', '/data/journal', '/var/journal');
+    await create(`${name}_new`, ...kept);
+    await docker('start', `${name}_new`);
+    await docker('exec', `${name}_new`, 'touch', '/data/journal', '/var/journal');
+    await docker('rm', '--force', `${name}_new`);
+
     for (const _round of [1, 2]) {
       await replace(...kept);
       assert.equal(await inside(DESCRIBE), description);

@@ -9,11 +9,17 @@ import { run } from '../../run.ts';
 import { EXACT } from '../../saves/volume-archive.ts';
 import { WITHOUT_SELINUX_LABEL } from './containers.ts';
 import { docker } from './engine.ts';
-import { filterTar, type Selector, type TarFile } from './filter-tar.ts';
+import { filterTar, type Selector, type TarEntry, type TarFile } from './filter-tar.ts';
 import { KEPT_FOLDERS } from './kept-folders.ts';
 
 /** The suffix of the name of the container that `openVolumes` runs. */
 export const HELPER_SUFFIX = '_files';
+
+/** Reads a list of paths, and removes those that exist. The find of BusyBox has no `-delete`. */
+const REMOVE = `xargs -0 sh -ec 'for each; do
+  [ -e "$each" ] || [ -L "$each" ] || continue
+  find "$each" -xdev -depth -type d -exec rmdir {} ";" -o -exec rm -f {} ";"
+done' -`;
 
 export interface Mount {
   readonly Type: string;
@@ -29,6 +35,12 @@ export interface Container {
   readonly mounts: readonly Mount[];
 }
 
+/** A path that was added (A), changed (C) or deleted (D) in a container's own file system. */
+export interface Change {
+  readonly kind: string;
+  readonly path: string;
+}
+
 /** The arguments of the `docker` commands that print an archive of some files, and that unpack one. */
 export interface Files {
   readonly read: readonly string[];
@@ -36,6 +48,9 @@ export interface Files {
 }
 
 export interface Volumes extends Files, AsyncDisposable {
+  /** Treats `root` as the root directory, and reads only this folder of it. */
+  below(root: string, folder: string): Files;
+  remove(paths: readonly string[]): Promise<unknown>;
   /** Runs a shell script that sees the volumes. */
   run(script: string, input?: string): Promise<string>;
 }
@@ -44,6 +59,20 @@ export async function inspectContainer(name: string): Promise<Container> {
   const format =
     '{"image":{{json .Image}},"created":{{json .Created}},"labels":{{json .Config.Labels}},"mounts":{{json .Mounts}}}';
   return { ...JSON.parse(await docker('container', 'inspect', '--format', format, name)), name } as Container;
+}
+
+export async function changesOf({ name }: Container): Promise<Change[]> {
+  // This calls `run` directly, because on a busy machine `docker diff` can exceed the timeout of the
+  // `docker()` helper.
+  const listing = await run(['docker', 'diff', name]);
+  // A file name may contain a line break.
+  const lines = listing.replace(/\n$/, '').split(/\n(?=[ACD] \/)/);
+  return lines.filter(Boolean).map((line) => ({ kind: line.charAt(0), path: line.slice(2) }));
+}
+
+/** Go and Node.js differ in how many replacement characters they produce for bytes that are not UTF-8. */
+export function comparable(path: string): string {
+  return path.replaceAll(/\uFFFD+/g, '\uFFFD');
 }
 
 export function isKeptVolume({ Type, Destination }: Mount): boolean {
@@ -82,14 +111,19 @@ export async function openVolumes(container: Container, mounts: readonly Mount[]
   await docker('start', name);
 
   const shell = (script: string) => ['exec', '--interactive', name, 'sh', '-ec', script];
-  const folders = mounts.map(({ Destination }) => Destination.slice(1)).join(' ');
   // The tar of BusyBox has no options for extended attributes.
   const exact = `$(tar --version 2>&1 | grep -q GNU && echo '${EXACT.extract.join(' ')}')`;
+  const below = (root: string, ...folders: string[]) => ({
+    read: shell(`tar --numeric-owner -C ${root} -cf - ${folders.map((path) => path.slice(1)).join(' ')}`),
+    write: shell(`set -f; tar --numeric-owner ${exact} -C ${root} -xpf -`),
+  });
+  const runScript = (script: string, input?: string) => run(['docker', ...shell(script)], input);
   const started = stack.move();
   return {
-    read: shell(`tar --numeric-owner -C / -cf - ${folders}`),
-    write: shell(`set -f; tar --numeric-owner ${exact} -C / -xpf -`),
-    run: (script, input) => run(['docker', ...shell(script)], input),
+    ...below('/', ...mounts.map(({ Destination }) => Destination)),
+    below,
+    remove: (paths) => runScript(REMOVE, paths.join('\0')),
+    run: runScript,
     [Symbol.asyncDispose]: () => started.disposeAsync(),
   };
 }
@@ -128,4 +162,34 @@ export async function copyEntries(
   const failure = (await Promise.all(failures)).find(Boolean) ?? broken;
   if (failure !== undefined) throw failure;
   return files;
+}
+
+/**
+ * Copies the hard links whose other name is on another volume or was not copied, as separate files. Then
+ * throws unless `to` has all of the expected files.
+ */
+export async function finishCopy(
+  from: Files,
+  to: Files,
+  expected: readonly TarFile[],
+  canLink: (entry: TarEntry) => boolean,
+): Promise<void> {
+  // An archive has each file's content once, so every pass makes one copy of it.
+  for (let left = expected.filter((file) => !canLink(file)); left.length > 0; ) {
+    const names = new Map(left.map(({ key, linkedKey }) => [linkedKey, key]));
+    await copyEntries(from, to, ({ key }) => names.get(key) ?? false);
+    left = left.filter(({ key, linkedKey }) => names.get(linkedKey) !== key);
+  }
+
+  if (expected.length === 0) return;
+  const found = await listFiles(to);
+  const wrong = expected.find(({ key, fingerprint }) => found.get(key)?.fingerprint !== fingerprint);
+  if (wrong !== undefined)
+    throw new Error(
+      `the copy of ${wrong.path} ${found.has(wrong.key) ? 'differs from the original' : 'is missing'}`,
+    );
+}
+
+export function shortList(paths: readonly string[]): string {
+  return paths.slice(0, 3).join(', ') + (paths.length > 3 ? ` and ${paths.length - 3} more files` : '');
 }

@@ -6,17 +6,26 @@ import { failingWith, run } from '../../run.ts';
 import {
   type Container,
   copyEntries,
-  type Files,
-  listFiles,
+  changesOf,
+  comparable,
+  finishCopy,
   mountOf,
   openVolumes,
   rootOf,
 } from './container-files.ts';
 import { NO_SUCH_OBJECT } from './engine.ts';
-import { pathOf, type TarEntry, type TarFile } from './filter-tar.ts';
+import { pathOf, type TarEntry } from './filter-tar.ts';
+import { recoverHiddenFiles } from './hidden-files.ts';
 
-/** The compile caches belong to the old image's code, and `/run` is a tmpfs. */
-const NEVER_COPIED = ['/kubelab/.cache', '/opt/kubelab/.cache', '/run'];
+/** The compile caches belong to the old image's code, and the engine mounts the others. */
+const NEVER_COPIED = [
+  '/kubelab/.cache',
+  '/opt/kubelab/.cache',
+  '/run',
+  '/etc/hostname',
+  '/etc/hosts',
+  '/etc/resolv.conf',
+];
 const PROGRAM_PATH = /^\/(usr|s?bin|lib\w*|kubelab|opt\/kubelab)(\/|$)/;
 
 /**
@@ -31,19 +40,17 @@ const FINGERPRINTS = `const of = (path) => {
 };
 console.log(JSON.stringify(JSON.parse(fs.readFileSync(0)).map(of)))`;
 
-/** Reads a list of paths, and removes those that exist. The find of BusyBox has no `-delete`. */
-const REMOVE = `xargs -0 sh -ec 'for each; do
-  [ -e "$each" ] || [ -L "$each" ] || continue
-  find "$each" -xdev -depth -type d -exec rmdir {} ";" -o -exec rm -f {} ";"
-done' -`;
+/** A file cannot be copied to the place of a new mount, because that is a folder of the host. */
+export class HidingMountError extends Error {}
 
 /**
  * Copies added and modified files with their owners, modes and links, and checks that they have arrived.
- * Neither container may be running, and `from` is not changed. Returns the modified programs that were left
- * out, because the new image has another version of them.
+ * Neither container may be running. Returns the modified programs that were left out, because the new image
+ * has another version of them.
  */
 export async function copyChanges(from: Container, to: Container): Promise<string[]> {
-  const changes = (await changesOf(from)).filter(
+  const allChanges = await changesOf(from);
+  const changes = allChanges.filter(
     ({ path }) => mountOf(from, path) === undefined && !NEVER_COPIED.some((each) => isWithin(path, each)),
   );
   const changed = changes.filter(({ kind }) => kind !== 'D').map(({ path }) => path);
@@ -56,14 +63,14 @@ export async function copyChanges(from: Container, to: Container): Promise<strin
     const mount = mountOf(to, path);
     if (mount?.Type !== 'bind') return true;
     if (isFolder) return false;
-    throw new Error(
+    throw new HidingMountError(
       `the new mount at ${mount.Destination} would hide ${path}: move the file or change the mount`,
     );
   };
   const canLink = ({ path, linkedKey }: TarEntry) =>
     linkedKey === undefined ||
     (wanted.has(comparable(pathOf(linkedKey))) && mountOf(to, pathOf(linkedKey)) === mountOf(to, path));
-  const isInRoot = ({ path }: { readonly path: string }) => mountOf(to, path) === undefined;
+  const isInRoot = ({ path }: TarEntry) => mountOf(to, path) === undefined;
 
   const files = await copyEntries(
     rootOf(from),
@@ -85,7 +92,7 @@ export async function copyChanges(from: Container, to: Container): Promise<strin
     const paths = replaced
       .map(({ path }) => path)
       .filter((path) => mounts.some((each) => each === mountOf(to, path)));
-    await volumes.run(REMOVE, paths.join('\0'));
+    await volumes.remove(paths);
 
     await copyEntries(
       rootOf(from),
@@ -95,50 +102,10 @@ export async function copyChanges(from: Container, to: Container): Promise<strin
     await finishCopy(rootOf(from), volumes, moved, canLink);
   }
 
+  await recoverHiddenFiles(from, to, allChanges, [...files.values()]);
   return [...files.values()]
     .filter((file) => updated.has(file.path) && !file.isFolder)
     .map(({ path }) => path);
-}
-
-/**
- * Copies the hard links whose other name is on another volume or was not copied, as separate files. Then
- * throws unless `to` has all of the expected files.
- */
-async function finishCopy(
-  from: Files,
-  to: Files,
-  expected: readonly TarFile[],
-  canLink: (entry: TarEntry) => boolean,
-): Promise<void> {
-  // An archive has each file's content once, so every pass makes one copy of it.
-  for (let left = expected.filter((file) => !canLink(file)); left.length > 0; ) {
-    const names = new Map(left.map(({ key, linkedKey }) => [linkedKey, key]));
-    await copyEntries(from, to, ({ key }) => names.get(key) ?? false);
-    left = left.filter(({ key, linkedKey }) => names.get(linkedKey) !== key);
-  }
-
-  if (expected.length === 0) return;
-  const found = await listFiles(to);
-  const wrong = expected.find(({ key, fingerprint }) => found.get(key)?.fingerprint !== fingerprint);
-  if (wrong !== undefined)
-    throw new Error(
-      `the copy of ${wrong.path} ${found.has(wrong.key) ? 'differs from the original' : 'is missing'}`,
-    );
-}
-
-/** Returns the paths that were added (A), changed (C) or deleted (D) in the container's own file system. */
-async function changesOf({ name }: Container): Promise<{ kind: string; path: string }[]> {
-  // This calls `run` directly, because on a busy machine `docker diff` can exceed the timeout of the
-  // `docker()` helper.
-  const listing = await run(['docker', 'diff', name]);
-  // A file name may contain a line break.
-  const lines = listing.replace(/\n$/, '').split(/\n(?=[ACD] \/)/);
-  return lines.filter(Boolean).map((line) => ({ kind: line.charAt(0), path: line.slice(2) }));
-}
-
-/** Go and Node.js differ in how many replacement characters they produce for bytes that are not UTF-8. */
-function comparable(path: string): string {
-  return path.replaceAll(/\uFFFD+/g, '\uFFFD');
 }
 
 /** Returns the paths at which the new image has something other than the old one. */

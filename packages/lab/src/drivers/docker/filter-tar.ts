@@ -26,6 +26,7 @@ export interface TarEntry {
 export interface TarFile extends TarEntry {
   /** Covers the type, owner, mode and content. */
   readonly fingerprint: string;
+  readonly modifiedSeconds: number;
 }
 
 /** Returns whether to keep an entry, or the key of the path under which to keep it. */
@@ -76,7 +77,8 @@ export async function* filterTar(
       extended.get('gid') ?? numberAt(header, 116, 8),
     ];
     const own = [type, ...owner, numberAt(header, 100, 8) & 0o7777, size, checksum, link].join(' ');
-    files.set(key, { ...entry, fingerprint: files.get(linkedKey ?? '')?.fingerprint ?? own });
+    const fingerprint = files.get(linkedKey ?? '')?.fingerprint ?? own;
+    files.set(key, { ...entry, fingerprint, modifiedSeconds: numberAt(header, 136, 12) });
     [records, extended] = [[], new Map()];
   }
 

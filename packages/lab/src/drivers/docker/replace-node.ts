@@ -9,8 +9,8 @@ import { readdir } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { errorMessage, ifMissing } from '@kubelab/component-base/errors';
 import { run } from '../../run.ts';
-import { HELPER_SUFFIX, inspectContainer, isKeptVolume, mountOf } from './container-files.ts';
-import { copyChanges } from './copy-changes.ts';
+import { HELPER_SUFFIX, inspectContainer, isKeptVolume, mountOf, shortList } from './container-files.ts';
+import { copyChanges, HidingMountError } from './copy-changes.ts';
 import { docker } from './engine.ts';
 
 /**
@@ -41,9 +41,10 @@ export async function replaceNode(name: string, create: (name: string) => Promis
   const [from, to] = await Promise.all([inspectContainer(name), inspectContainer(next)]);
   const leftOut = await copyChanges(from, to).catch(async (error: unknown) => {
     await discard(next, newVolumes);
+    if (error instanceof HidingMountError) throw new Error(`${name}: ${error.message}`, { cause: error });
     throw new Error(
       `cannot keep the files of ${name}, so its container was not replaced: ${errorMessage(error)}. ` +
-        `Fix this and run the command again. To access the files, start the old container with "docker start ${name}"`,
+        `Fix this and run the command again. If the node is stopped and you need its files, run "docker start ${name}"`,
       { cause: error },
     );
   });
@@ -119,8 +120,4 @@ export async function restoreEtcdArchives(container: string, folder: string): Pr
     const parent = posix.dirname(decodeURIComponent(name));
     await run(['sh', '-c', 'docker cp - "$0" <"$1"', `${container}:${parent}`, join(folder, name)]);
   }
-}
-
-function shortList(paths: readonly string[]): string {
-  return paths.slice(0, 3).join(', ') + (paths.length > 3 ? ` and ${paths.length - 3} more files` : '');
 }
