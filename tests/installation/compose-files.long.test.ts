@@ -15,7 +15,7 @@ import { execute, must, ownName, ROOT } from '../support/lab.ts';
 import { findBusybox, writeTestImage } from '../support/test-image.ts';
 import { object, podSpec } from '../why/objects.ts';
 import { commitMissing, extractCommit, WITHOUT_KEPT_FOLDERS } from './check-out.ts';
-import { fillNode, type LabTools } from './node-files.ts';
+import { fillNode, type LabTools, pathWithFault } from './node-files.ts';
 
 const busybox = findBusybox();
 const skip =
@@ -26,7 +26,8 @@ const skip =
 suite("a node's files with Compose", { skip, timeout: 3_600_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-compose-files-'));
   const env: Record<string, string> = { KUBELAB_HOME: join(folder, 'home') };
-  const COMPOSE = ['docker', 'compose', '-p', ownName('kubelabfiles')];
+  const PROJECT = ownName('kubelabfiles');
+  const COMPOSE = ['docker', 'compose', '-p', PROJECT];
   let stopEngine = () => Promise.resolve();
   let checkFiles = (): Promise<void> => assert.fail('the lab was not filled');
 
@@ -54,7 +55,7 @@ suite("a node's files with Compose", { skip, timeout: 3_600_000 }, () => {
     await writeTestImage(join(folder, 'web.tar'), busybox ?? '');
     await tools.kubelab(['load', 'web.tar']);
     checkFiles = await fillNode(tools, join(ROOT, 'NOTICE'), { isCompose: true });
-    await onNode2('mkdir -p /opt/mine/inner');
+    await onNode2('mkdir -p /opt/mine/inner; touch /mnt/journal /var/journal');
     await onNode2('echo linked >/srv/a; ln /srv/a /tmp/b; ln /srv/a "/var/c d"');
   });
   after(async () => {
@@ -67,11 +68,26 @@ suite("a node's files with Compose", { skip, timeout: 3_600_000 }, () => {
     assert.match((await attempt(keepFiles)).stderr, /update your clone first/);
     await copyFile(join(ROOT, 'docker-compose.yml'), join(folder, 'docker-compose.yml'));
     assert.deepEqual((await run(keepFiles)).match(/^.*: not kept: .*$/gm), ['node-2: not kept: /opt/mine']);
+  });
+
+  test('a failed step leaves no partial copy, and a repeated one brings no deleted file back', async () => {
+    const volumesOfNode1 = () =>
+      run(['docker', 'volume', 'ls', '--quiet', `--filter=name=${PROJECT}_node-1_`]);
+    assert.notEqual(await volumesOfNode1(), '');
+    const PATH = await pathWithFault(join(folder, 'programs'), 'cp*:/tmp*', 'false');
+    assert.match((await attempt([`PATH=${PATH}`, ...keepFiles])).stderr, /\/tmp of node-1 was not copied/);
+    assert.equal(await volumesOfNode1(), '');
+
+    const node2 = (await run([...COMPOSE, 'ps', '--all', '--quiet', 'node-2'])).trim();
+    await run(['docker', 'start', node2]);
+    await run(['docker', 'exec', node2, 'rm', '/mnt/journal', '/var/journal']);
+    await run(keepFiles);
 
     await run([process.execPath, join(ROOT, 'images/build.ts')]);
     await run([...COMPOSE, 'up', '--detach']);
     await checkFiles();
     assert.equal(await onNode2('cat /srv/a /tmp/b "/var/c d"'), 'linked\n'.repeat(3));
+    assert.doesNotMatch(await onNode2('ls /mnt /var'), /journal/);
   });
 
   test('they outlast a repeated upgrade step, and "docker compose down"', async () => {
