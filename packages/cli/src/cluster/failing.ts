@@ -43,7 +43,7 @@ export class FailingMembers {
     return counts.filter(({ ends }) => ends > 0).toSorted((a, b) => b.ends - a.ends)[0];
   }
 
-  /** Describes the member that has crashed most often, with its last error. Throws if that member is not expected to recover. */
+  /** Describes the member that has crashed most often, or an awaited one that is cut off. Throws if a crashing one will not recover. */
   async describe(): Promise<string | undefined> {
     const states = await this.#lab.driver.status(this.#lab);
     if (performance.now() >= this.#nodesDueMs) {
@@ -52,7 +52,10 @@ export class FailingMembers {
       this.#nodesDueMs = performance.now() + NODES_MS;
     }
     const worst = this.#worst(states);
-    if (worst === undefined) return undefined;
+    if (worst === undefined) {
+      const cut = this.awaited.find(({ name }) => states.get(name)?.isCut === true)?.name;
+      return cut && `${cut} is cut off: run "kubelab reconnect ${cut}${nameFlag(this.#lab.plan)}"`;
+    }
     const lines = await this.#lab.driver.lastLines(this.#lab, worst.member);
     const reason = lastError(lines);
     const text = `${worst.member.name} has exited ${worst.ends === 1 ? 'once' : `${worst.ends} times`}: ${reason}`;

@@ -15,7 +15,7 @@ import { awaitFinisher, endFinisher } from './finisher.ts';
 const COMMAND = `
 import { existsSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { startIfInterrupted } from '${import.meta.resolve('./finisher.ts')}';
+const { startIfInterrupted } = await import(${JSON.stringify(import.meta.resolve('./finisher.ts'))});
 const [verb, ...words] = process.argv.slice(2);
 const path = import.meta.dirname + '/lab';
 if (verb === 'start') {

@@ -7,6 +7,7 @@ import { LabFolder, type OpenLab, openLab, requireMember } from '@kubelab/lab';
 import { claimOf, recordedMarks, recordMarks, takeCreationLock, writeClaim } from '@kubelab/lab/folder';
 import { findMember, hostedBy, type MemberPlan, membersOf, requireManagedMembers } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
+import { awaitFinisher } from '../cluster/finisher.ts';
 import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../cluster/local-claims.ts';
 import { defineCommand, toggle } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
@@ -52,6 +53,7 @@ export async function removeNode(labName: string, wanted: string, options: Remov
   // Lock before reading the plan, because another command may be adding or removing nodes too.
   await using _lock = await takeCreationLock(new LabFolder(labName), tell);
   const lab = await openLab(labName);
+  await awaitFinisher(lab.folder, tell);
   if (findMember(lab.plan, wanted) === undefined && (await removeJoined(lab, wanted, options))) return;
   const node = requireRemovable(lab, wanted);
 

@@ -33,7 +33,8 @@ export interface ResetOptions {
 }
 
 /** Saves the lab's state under `name`, replacing any existing save with that name. */
-export function createSave(lab: OpenLab, name: string, { warn }: Reporter): Promise<Save> {
+export async function createSave(lab: OpenLab, name: string, { warn }: Reporter): Promise<Save> {
+  await awaitFinisher(lab.folder, warn);
   return saveLab(labSite(lab), name, () => warn(WAITING), warn);
 }
 
