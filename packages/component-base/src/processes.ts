@@ -1,5 +1,5 @@
 import { readdir, readFile } from 'node:fs/promises';
-import { expecting } from './errors.ts';
+import { expecting, hasCode } from './errors.ts';
 
 /** A local process, as reported by /proc. */
 export interface ProcessEntry {
@@ -79,4 +79,13 @@ export async function pssMegabytes(pid: number): Promise<number | undefined> {
 async function statOf(pid: number): Promise<string[] | undefined> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(ifGoneOrHidden);
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ');
+}
+
+/** Reports whether a process with this pid exists, even if it belongs to another user. */
+export function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return !hasCode(error, 'ESRCH');
+  }
 }

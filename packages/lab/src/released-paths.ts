@@ -287,7 +287,7 @@ export {
 export { endPods, POLL_MS } from './saves/end-pods.ts';
 export { goBack } from './saves/go-back.ts';
 export { labSite } from './saves/lab-site.ts';
-export { takeTurn } from './saves/lock.ts';
+export { takeTurn } from './lock.ts';
 export { changedVolumes, restoreFiles } from './saves/released.ts';
 export { Reset } from './saves/reset.ts';
 export { FIRST_READY, requireSaveName, SaveFolder } from './saves/save-folder.ts';

@@ -2,7 +2,7 @@
 export { objectOf, type Objects, valueOf } from '../saves/core/objects.ts';
 export { goBack } from '../saves/go-back.ts';
 export { labSite } from '../saves/lab-site.ts';
-export { isTurnTaken, takeTurn } from '../saves/lock.ts';
+export { isTurnTaken, takeTurn } from '../lock.ts';
 export { resetLab } from '../saves/reset-lab.ts';
 export { saveFirstReady, saveLab, saveWhenReady } from '../saves/save.ts';
 export { FIRST_READY, requireSaveName, type Save, SaveFolder } from '../saves/save-folder.ts';

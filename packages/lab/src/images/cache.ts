@@ -12,15 +12,15 @@
  */
 import { createHash, hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { setTimeout as delay } from 'node:timers/promises';
 import { bytesOf, isQuantity } from '@kubelab/api';
-import { attempt, expecting, harmless, ifMissing } from '@kubelab/component-base/errors';
+import { attempt, ifMissing } from '@kubelab/component-base/errors';
 import { freeChunks } from '@kubelab/component-base/free-chunks';
 import { decodeText } from '@kubelab/component-base/text';
 import { replaceFile } from '../files.ts';
+import { takeLock } from '../lock.ts';
 
 export interface Blob {
   readonly digest: string;
@@ -43,9 +43,6 @@ type Entry = CachedImage & { readonly file: string; readonly usedAtMs: number };
 const DEFAULT_LIMIT = '10Gi';
 const DIGEST = /^sha256:[0-9a-f]{64}$/;
 const OWN_FILE = /^[0-9a-f]{64}(\.|$)/;
-const LOCK_POLL_MS = 100;
-const LOCK_RENEW_MS = 1000;
-/** A lock that is not renewed for this long belongs to a process that was killed. */
 const LOCK_EXPIRES_MS = 10_000;
 /** An image's manifests are downloaded before its entry can be written, so new files are not garbage yet. */
 const NEW_FILE_MS = 60_000;
@@ -181,7 +178,8 @@ export class ImageCache {
     const path = this.blobPath(digest);
     if (await hasDigest(path, digest)) return;
 
-    await using _lock = await takeLock(`${path}.lock`);
+    // The holder's pid says nothing, because the image servers of all labs have the same host name.
+    await using _lock = await takeLock(`${path}.lock`, { expiresMs: LOCK_EXPIRES_MS });
     if (await hasDigest(path, digest)) return;
     await rm(path, { force: true });
 
@@ -220,28 +218,4 @@ async function hasDigest(path: string, digest: string): Promise<boolean> {
   if (verified.size >= VERIFIED_MAX) verified.clear();
   verified.set(digest, version);
   return true;
-}
-
-/**
- * Takes a lock that works across containers, which cannot see each other's processes. Its holder keeps
- * changing the file's modification time. Each waiter measures the expiry with its own clock.
- */
-async function takeLock(path: string): Promise<AsyncDisposable> {
-  const create = () => writeFile(path, '', { flag: 'wx' }).then(() => true, expecting('EEXIST'));
-  let seen = { mtimeMs: 0, atMs: performance.now() };
-  while (!(await create())) {
-    const mtimeMs = (await stat(path).catch(ifMissing))?.mtimeMs ?? 0;
-    if (mtimeMs !== seen.mtimeMs) seen = { mtimeMs, atMs: performance.now() };
-    else if (performance.now() - seen.atMs > LOCK_EXPIRES_MS) await rm(path, { force: true });
-    await delay(LOCK_POLL_MS);
-  }
-
-  const renew = () => utimes(path, new Date(), new Date()).catch(harmless('a lost lock costs one download'));
-  const timer = setInterval(() => void renew(), LOCK_RENEW_MS);
-  return {
-    async [Symbol.asyncDispose]() {
-      clearInterval(timer);
-      await rm(path, { force: true });
-    },
-  };
 }

@@ -6,7 +6,7 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage, ifMissing } from '@kubelab/component-base/errors';
 import { replaceFile } from '../files.ts';
-import { takeTurn } from '../saves/lock.ts';
+import { takeTurn } from '../lock.ts';
 import type { EngineArchive } from './archive.ts';
 import { normalizeImage } from './reference.ts';
 

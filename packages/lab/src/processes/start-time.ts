@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { expecting } from '@kubelab/component-base/errors';
-import { hasCode } from '../files.ts';
+import { isRunning } from '@kubelab/component-base/processes';
 
 /**
  * Returns a process's start time, which distinguishes it from a later process with the same pid. Returns undefined if the process has
@@ -42,11 +42,4 @@ export const startTimeByPs: StartTimeOf = (pid) =>
 export const startTimeOf: StartTimeOf = (pid) =>
   existsSync('/proc/self/stat') ? startTimeByProc(pid) : startTimeByPs(pid);
 
-/** Reports whether a process with this pid exists, even if it belongs to another user. */
-export function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return !hasCode(error, 'ESRCH');
-  }
-}
+export { isRunning };

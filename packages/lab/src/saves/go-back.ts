@@ -1,5 +1,5 @@
 import { NODES, toSave } from './core/objects.ts';
-import { takeTurn } from './lock.ts';
+import { takeTurn } from '../lock.ts';
 import { Reset, type ResetOutcome } from './reset.ts';
 import type { Site } from './site.ts';
 import { StoreCopy } from './store-copy.ts';

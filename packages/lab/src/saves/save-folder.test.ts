@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { eachDiskFault } from '@kubelab/component-base/testing';
 import { saveFiles } from './claim-files.ts';
-import { takeTurn } from './lock.ts';
+import { takeTurn } from '../lock.ts';
 import { requireSaveName, SaveFolder } from './save-folder.ts';
 
 async function newFolder(t: TestContext): Promise<SaveFolder> {

@@ -6,7 +6,7 @@ import { HANDLE, saveFiles } from './claim-files.ts';
 import { podsUsing } from './core/differences.ts';
 import { nodeOf, NODES, objectOf, podOf, toSave, under, VOLUMES } from './core/objects.ts';
 import { freezePods } from './freeze-pods.ts';
-import { takeTurn } from './lock.ts';
+import { takeTurn } from '../lock.ts';
 import { FIRST_READY, requireSaveName, type Save, type SaveContents } from './save-folder.ts';
 import type { Site } from './site.ts';
 import { StoreCopy } from './store-copy.ts';

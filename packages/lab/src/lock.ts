@@ -1,40 +1,44 @@
+/**
+ * Lock files that work across containers, which cannot see each other's processes. The holder keeps changing the
+ * file's modification time, and each waiter measures the expiry with its own clock.
+ */
 import { mkdir, open, readFile, rm, stat, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { harmless, ifMissing } from '@kubelab/component-base/errors';
-import { hasCode } from '../files.ts';
-import { isRunning } from '../processes/start-time.ts';
+import { harmless, hasCode, ifMissing } from '@kubelab/component-base/errors';
+import { isRunning } from '@kubelab/component-base/processes';
 
 const TOUCH_MS = 1000;
-/**
- * A lock is stale if its holder has not touched the lock file for this long. Checking the holder's pid would not work for a holder in a
- * container.
- */
-const SILENCE_MS = 15_000;
+const TURN_EXPIRES_MS = 15_000;
 const POLL_MS = 50;
 
-/**
- * Locks a folder of saves or images, so that other commands and the control service cannot change it. If the lock is already held, calls
- * `onWait` once and waits.
- *
- * RESET-3: only one save or reset runs at a time. If its process is killed, the next save or reset is not blocked.
- */
-export async function takeTurn(folder: string, onWait?: () => void): Promise<AsyncDisposable> {
-  const path = join(folder, '.lock');
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+interface LockOptions {
+  /** A lock that is not touched for this long belongs to a process that was killed. */
+  readonly expiresMs: number;
+  /** Lets a waiter take the lock before it has expired. */
+  readonly isAbandoned?: (path: string) => Promise<boolean>;
+  /** Called once if the lock is already held. */
+  readonly onWait?: (() => void) | undefined;
+}
+
+export async function takeLock(
+  path: string,
+  { expiresMs, isAbandoned, onWait }: LockOptions,
+): Promise<AsyncDisposable> {
   let last: { readonly stamp: string; readonly atMs: number } | undefined;
   while (!(await create(path))) {
     const stamp = await stampOf(path);
-    if (await isHolderDead(path)) {
+    if (await isAbandoned?.(path)) {
       if (stamp === (await stampOf(path))) await rm(path, { force: true });
       continue;
     }
     if (last === undefined) onWait?.();
     if (last?.stamp !== stamp) last = { stamp, atMs: performance.now() };
-    else if (performance.now() - last.atMs > SILENCE_MS) await rm(path, { force: true });
+    else if (performance.now() - last.atMs > expiresMs) await rm(path, { force: true });
     await delay(POLL_MS);
   }
+
   const touch = () => utimes(path, new Date(), new Date()).catch(harmless('it is repeated every second'));
   const timer = setInterval(() => void touch(), TOUCH_MS);
   return {
@@ -45,10 +49,21 @@ export async function takeTurn(folder: string, onWait?: () => void): Promise<Asy
   };
 }
 
+/**
+ * Locks a folder of saves or images, so that other commands and the control service cannot change it. If the lock is already held, calls
+ * `onWait` once and waits.
+ *
+ * RESET-3: only one save or reset runs at a time. If its process is killed, the next save or reset is not blocked.
+ */
+export async function takeTurn(folder: string, onWait?: () => void): Promise<AsyncDisposable> {
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  return takeLock(join(folder, '.lock'), { expiresMs: TURN_EXPIRES_MS, isAbandoned: isHolderDead, onWait });
+}
+
 /** Reports whether a save or a reset is running. */
 export async function isTurnTaken(folder: string): Promise<boolean> {
   const file = await stat(join(folder, '.lock')).catch(ifMissing);
-  return file !== undefined && Date.now() - file.mtimeMs < SILENCE_MS;
+  return file !== undefined && Date.now() - file.mtimeMs < TURN_EXPIRES_MS;
 }
 
 async function create(path: string): Promise<boolean> {
