@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import { entriesOf, getFromEngine, isOtherImage, normalizeImage } from '@kubelab/lab/images';
+import { parseImageName, repositoryOf } from '@kubelab/api/image-name';
+import { entriesOf, getFromEngine, isOtherImage } from '@kubelab/lab/images';
 
 /** An engine with a graph driver writes the whole image to disk before it sends the first byte. */
 const SAVE_TIMEOUT_MS = 15 * 60_000;
@@ -53,7 +54,8 @@ export class HostImages {
   }
 
   async #readOrigin(name: string, forget: () => void): Promise<boolean> {
-    const [, host, path = ''] = /^(.+?)(?::\d+)?\/(.+)/.exec(repositoryOf(name)) ?? [];
+    const { registry, path } = parseImageName(name);
+    const host = registry.replace(/:\d+$/, '');
     try {
       for await (const entry of entriesOf(await this.save(name))) {
         if (entry.name !== 'index.json') continue;
@@ -70,8 +72,4 @@ export class HostImages {
     setTimeout(forget, LOCAL_MS).unref();
     return false;
   }
-}
-
-function repositoryOf(name: string): string {
-  return normalizeImage(name).replace(/(:[^/@]*)?(@.*)?$/, '');
 }

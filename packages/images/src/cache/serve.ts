@@ -12,9 +12,10 @@ import { open } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
+import { normalizeImage, parseImageName } from '@kubelab/api/image-name';
 import { errorMessage, ifMissing } from '@kubelab/component-base/errors';
 import { freeChunks } from '@kubelab/component-base/free-chunks';
-import { type Blob, ImageCache, isDigest, normalizeImage, sizeOfBlobs } from '@kubelab/lab/images';
+import { type Blob, ImageCache, isDigest, sizeOfBlobs } from '@kubelab/lab/images';
 import { downloadImage, fromAny } from './download.ts';
 import { openRepository, type Repository } from './endpoints.ts';
 import { RegistryError, StalledError } from './registry-client.ts';
@@ -30,7 +31,7 @@ export interface CacheOptions {
 const RESOLVE_SILENCE_MS = 8000;
 const DOWNLOAD_SILENCE_MS = 30_000;
 const PROGRESS_MS = 500;
-const NAME = /^([\w.:-]+)\/([a-z0-9][a-z0-9._/-]*)(?::(\w[\w.-]*))?(?:@(sha256:[0-9a-f]{64}))?$/;
+const NAME = /^[\w.:-]+\/[a-z0-9][a-z0-9._/-]*(:\w[\w.-]*)?(@sha256:[0-9a-f]{64})?$/;
 
 export async function serveCache(options: CacheOptions, url: URL, response: ServerResponse): Promise<void> {
   const cache = new ImageCache(options.cacheDir);
@@ -52,10 +53,9 @@ type Image = NonNullable<ReturnType<typeof parseImage>>;
 
 function parseImage(given: string, architecture: string) {
   const name = normalizeImage(given);
-  const [, registry, path, tag, digest] = NAME.exec(name) ?? [];
-  const reference = digest ?? tag;
-  if (registry === undefined || path === undefined || reference === undefined) return undefined;
-  return path.includes('..') ? undefined : { name, architecture, registry, path, reference };
+  const { registry, path, tag = '', digest } = parseImageName(name);
+  const isValid = NAME.test(name) && !path.includes('..');
+  return isValid ? { name, architecture, registry, path, reference: digest ?? tag } : undefined;
 }
 
 /** `cached` is the digest of the best version that can be used without a download. */

@@ -1,27 +1,7 @@
-/** Helpers for image names, such as finding an image's registry and its archive file names. */
-const DEFAULT_REGISTRY = 'docker.io';
+/** Validates image names, and derives archive file names and the default pull policy from them. */
+import { parseImageName, registryOf, repositoryOf, withTag } from '@kubelab/api/image-name';
 
-/** Returns `quay.io` for `quay.io/a/b:1`, and `docker.io` for `nginx`. */
-export function registryOf(image: string): string {
-  const first = image.split('/')[0] ?? '';
-  const isHost = image.includes('/') && (/[.:]/.test(first) || first === 'localhost');
-  return isHost ? first : DEFAULT_REGISTRY;
-}
-
-/** Returns the full name without a tag or digest: `docker.io/library/nginx` for `nginx:1`. */
-export function repositoryOf(image: string): string {
-  const registry = registryOf(image);
-  const name = image.replace(/@.*$/, '').replace(/:[^/]*$/, '');
-  const path = name.startsWith(`${registry}/`) ? name.slice(registry.length + 1) : name;
-  return `${registry}/${registry === DEFAULT_REGISTRY && !path.includes('/') ? 'library/' : ''}${path}`;
-}
-
-/** Adds `:latest` if the name has neither a tag nor a digest. */
-export function withTag(image: string): string {
-  if (image.includes('@')) return image;
-  const last = image.slice(image.lastIndexOf('/') + 1);
-  return last.includes(':') ? image : `${image}:latest`;
-}
+export { registryOf, repositoryOf, withTag };
 
 const NAME_PART = '[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*';
 const HOST_PART = '[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?';
@@ -38,15 +18,11 @@ const PATH_CHARS_MAX = 255;
 export function imageNameProblem(image: string): string | undefined {
   if (/^[a-f0-9]{64}$/.test(image))
     return `invalid repository name (${image}), cannot specify 64-byte hexadecimal strings`;
-  // A first part with a capital letter cannot be a repository, so it counts as a host.
-  const [, host = DEFAULT_REGISTRY, rest = image] = /^(localhost|[^/]*[.:A-Z][^/]*)\/(.*)$/.exec(image) ?? [];
-  const [path = ''] = (host === DEFAULT_REGISTRY && !rest.includes('/') ? `library/${rest}` : rest).split(
-    ':',
-  );
+  const { path } = parseImageName(image);
   if (path !== path.toLowerCase())
     return `invalid reference format: repository name (${path}) must be lowercase`;
   if (!REFERENCE.test(image)) return 'invalid reference format';
-  if (path.replace(/@.*/, '').length > PATH_CHARS_MAX)
+  if (path.length > PATH_CHARS_MAX)
     return `repository name must not be more than ${PATH_CHARS_MAX} characters`;
   if (!image.includes('@')) return undefined;
   const [, bits, hex = ''] = /@sha(256|384|512):(.*)$/.exec(image) ?? [];

@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream/promises';
+import { classifyPullError, isRejection } from '@kubelab/api/pull-error';
 import { errorMessage, must } from '@kubelab/component-base';
 import { freeChunks } from '@kubelab/component-base/free-chunks';
 import { http } from '@kubelab/component-base/http';
@@ -36,18 +37,6 @@ export interface CachedPull {
   readonly enqueue: <T>(isDownload: boolean, work: (onProgress: OnPullProgress) => Promise<T>) => Promise<T>;
   /** Makes the runtime pull the image from its registry, and returns the source. */
   readonly pullDirectly: (onProgress: OnPullProgress) => Promise<string>;
-}
-
-/** containerd reports a failing token server as "failed to authorize", so these words take precedence. */
-const OUTAGE =
-  /too ?many ?requests|\b5\d\d [A-Z]|timeout|timed out|dial tcp|proxyconnect|connection re|\bEOF\b/i;
-const REJECTED = /authoriz|denied|403 Forbidden|not found|manifest unknown|no match/i;
-
-/** Reports whether the registry has rejected the pull, as opposed to an outage or a rate limit. */
-function isRejection(image: string, message: string): boolean {
-  const name = repositoryOf(image).replace(/.*\//, '');
-  const text = message.replaceAll(/"[^"]*"|https?:\S+/g, '').replaceAll(`/${name}`, '');
-  return REJECTED.test(text) && !OUTAGE.test(text);
 }
 
 export class CachedPulls {
@@ -82,7 +71,7 @@ export class CachedPulls {
         : source;
     } catch (error) {
       const why = errorMessage(error);
-      if (isRejection(image, why)) throw error;
+      if (isRejection(classifyPullError(image, why))) throw error;
       const reason = `because the pull from the registry ${registryOf(image)} failed: ${why}`;
 
       if (alias === undefined && cached !== undefined) {

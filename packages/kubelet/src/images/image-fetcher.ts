@@ -1,4 +1,5 @@
 import { aggregateMessages } from '@kubelab/api';
+import { classifyPullError } from '@kubelab/api/pull-error';
 import { errorMessage } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import type { PullSecret } from '../core/credentials.ts';
@@ -36,9 +37,6 @@ export interface Offer extends ImageCopy {
   readonly isRegistryFirst: boolean;
 }
 
-/** Matches the rate limit errors of registries. */
-const RATE_LIMIT = /toomanyrequests|too many requests|rate limit/i;
-const TIMED_OUT = /timeout|timed out|deadline exceeded/i;
 /** After a registry has timed out, images that have a fallback do not wait for it again for this long. */
 const UNREACHABLE_MS = 5 * 60_000;
 
@@ -111,7 +109,7 @@ export class ImageFetcher {
         const source = await keepOrLoad();
         if (source !== undefined) return `${source}, because the pull from the registry failed: ${why}`;
       }
-      const isLimited = RATE_LIMIT.test(why) && this.#options.sources.length > 0;
+      const isLimited = classifyPullError(image, why) === 'rate-limit' && this.#options.sources.length > 0;
       const wayOut =
         `nodes pull without the host's credentials: run "docker login" and "docker pull ${image}" on the host, ` +
         'or "kubelab load" with an archive, and all nodes will get the image from there';
@@ -192,7 +190,7 @@ export class ImageFetcher {
     if (answer === undefined || this.#cache === undefined) return enqueue(true, pullDirectly);
 
     const present = await this.#options.runtime.imageStatus(image);
-    const isStillUnreachable = answer.cached !== undefined && TIMED_OUT.test(answer.problem ?? '');
+    const isStillUnreachable = answer.cached !== undefined && isTimeout(image, answer.problem ?? '');
     return this.#cache.pull({
       image,
       answer,
@@ -220,7 +218,7 @@ export class ImageFetcher {
       }
     }
 
-    if (problems.some((problem) => TIMED_OUT.test(problem)))
+    if (problems.some((problem) => isTimeout(image, problem)))
       this.#unreachableUntilMs.set(registryOf(image), clock.monotonic() + UNREACHABLE_MS);
     throw new Error(aggregateMessages(problems));
   }
@@ -240,6 +238,11 @@ function hasDigest(copy: Pick<ImageCopy, 'digests'> | undefined, answer: CacheAn
   return (
     answer?.digest !== undefined && copy?.digests?.some((name) => name.endsWith(`@${answer.digest}`)) === true
   );
+}
+
+function isTimeout(image: string, message: string): boolean {
+  const kind = classifyPullError(image, message);
+  return kind === 'timeout' || kind === 'dns-timeout';
 }
 
 function isForeign({ architecture }: ImageCopy): boolean {

@@ -6,20 +6,17 @@
  *
  * Docker and containerd also pull from the image cache under an alias, which the kubelet removes afterwards.
  */
+import { normalizeImage, repositoryOf } from '@kubelab/api/image-name';
 import { ARCHIVE_REGISTRY } from '@kubelab/component-base/default-networks';
-import { registryOf, repositoryOf, withTag } from '../core/image-names.ts';
 import { digestName } from './by-digest.ts';
 
 export const ALIAS_PREFIX = `${ARCHIVE_REGISTRY.host}:${ARCHIVE_REGISTRY.port}/`;
 export const CACHE_PREFIX = /^127\.0\.0\.1:\d+\/kubelab-cache\//;
 
 export function aliasOf(image: string): string {
-  const name = withTag(digestName(image) ?? image);
-  const registry = registryOf(name);
-  const path = name.startsWith(`${registry}/`) ? name.slice(registry.length + 1) : name;
-  const library = registry === 'docker.io' && !path.includes('/') ? 'library/' : '';
   // A colon is not allowed in an image path, so replace the one before the registry's port.
-  return `${ALIAS_PREFIX}${registry.toLowerCase().replace(':', '__')}/${library}${path}`;
+  const name = normalizeImage(digestName(image) ?? image);
+  return ALIAS_PREFIX + name.replace(/^[^/]+/, (registry) => registry.toLowerCase().replace(':', '__'));
 }
 
 /** Returns the alias under which the runtime pulls one version of an image from the image cache. */

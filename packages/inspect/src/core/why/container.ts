@@ -3,6 +3,7 @@ import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/ap
 import { humanDuration } from '@kubelab/api/age';
 import { getCondition } from '@kubelab/api/conditions';
 import { imagePullsOf } from '@kubelab/api/image-pulls';
+import { classifyPullError } from '@kubelab/api/pull-error';
 import { describePull, imageWaitOf } from '../image-wait.ts';
 import type { Cause } from './causes.ts';
 import { advise, change } from './changes.ts';
@@ -18,7 +19,7 @@ import {
   wait,
   waitOr,
 } from './facts.ts';
-import { EXEC_FORMAT, explainExecFormat, explainPullError, IMAGE_STEPS, STALLED } from './image.ts';
+import { EXEC_FORMAT, explainExecFormat, explainPullError, IMAGE_STEPS } from './image.ts';
 import { CONFIG_MAPS, SECRETS } from './kinds.ts';
 import { isFlapping, isPlannedExit, lengthMsOf, runMsOf, START_MS, statusesOf } from './pods.ts';
 import { probeFault, type ProbeType } from './probe.ts';
@@ -50,14 +51,14 @@ function whyNoImage(facts: Facts<Pod>, status: ContainerStatus): Explanation | u
 
   const { who, spec = { name }, own } = containerOf(facts, name);
   const event = findEvent(own, ['Failed'], /^Failed to pull/);
-  const error = `${message} ${event?.message}`.replaceAll(spec.image ?? '', '');
+  const error = `${message} ${event?.message}`;
   const state = said(`state ${reason}`, message);
 
   // The state shows the last error until a retry has finished. A download that stalls also receives some bytes.
   const pulls = own.events[0]?.reason === 'Pulling' ? imagePullsOf(facts.node) : [];
   const retry = describePull(pulls, spec.image);
   const isArriving = pulls.some(({ image, bytes = 0 }) => image === spec.image && bytes > 0);
-  if (retry !== undefined && isArriving && !STALLED.test(error))
+  if (retry !== undefined && isArriving && classifyPullError(spec.image ?? '', error) !== 'stalled')
     return waitingForImage(facts, retry, `earlier attempt, ${state}`);
 
   const known = reason.includes('ImagePull') ? explainPullError(facts, spec, error) : undefined;

@@ -1,6 +1,8 @@
 /** Explains why an image cannot be pulled or run, and what to do about it. */
 import type { Container, Node, Pod } from '@kubelab/api';
+import { DEFAULT_REGISTRY, parseImageName } from '@kubelab/api/image-name';
 import { controllerOf } from '@kubelab/api/owners';
+import { classifyPullError, isRejection, type PullErrorKind } from '@kubelab/api/pull-error';
 import { type Facts, shellWords } from './facts.ts';
 
 /** `why` cannot see the host's images, and `load` fails for an image that the host does not have. */
@@ -12,34 +14,28 @@ export const IMAGE_STEPS: Readonly<Record<string, string>> = {
   ErrImagePull: `Check the image name and the pod's \`imagePullSecrets\`. ${LOAD}`,
 };
 
-export const STALLED = /made no progress/;
-
 interface PullError {
-  readonly sign: RegExp;
+  readonly kinds: readonly PullErrorKind[];
   readonly reason: string;
   readonly next: string | ((facts: Facts<Pod>, image: string) => string);
-  /** True if nothing is wrong with the image or the credentials, so that the node's own copy would do. */
-  readonly isOutage?: true;
 }
 
 const OTHER_ROUTE =
   'If your network requires a proxy or a registry mirror, set it as docs/image.md describes.';
 
-/** The errors of a pull, tried in order. Registries answer alike for a private repository and a missing one. */
 const PULL_ERRORS: readonly PullError[] = [
   {
-    sign: STALLED,
+    kinds: ['stalled'],
     reason: 'The download stalled.',
     next: 'Check the network, and any proxy or registry mirror. The kubelet retries automatically.',
-    isOutage: true,
   },
   {
-    sign: /does not exist or may require/,
+    kinds: ['missing-or-private'],
     reason: 'The repository does not exist, or is private.',
     next: `Correct the image name, or add \`imagePullSecrets\`. ${LOAD}`,
   },
   {
-    sign: /\b40[13] |unauthorized|authorization failed|no basic auth|denied/i,
+    kinds: ['unauthorized'],
     reason: 'The name is wrong, or the registry requires valid credentials.',
     next: ({ object }) =>
       object?.spec.imagePullSecrets?.length
@@ -48,43 +44,44 @@ const PULL_ERRORS: readonly PullError[] = [
           "If it is private, create a Secret of the type `docker-registry`, and name it in the pod's `imagePullSecrets`.",
   },
   {
-    sign: /\b429 |toomanyrequests|too many requests/i,
+    kinds: ['rate-limit'],
     reason: 'The registry limits the rate of pulls.',
     next: (_, image) =>
       `Run \`${shellWords('docker', 'login', ...registryIn(image))}\` and \`${shellWords('docker', 'pull', image)}\` ` +
       "on the host, because nodes also use the host's images. You can also put a login in the pod's `imagePullSecrets`.",
-    isOutage: true,
   },
   {
-    sign: /x509|unknown authority/,
+    kinds: ['certificate'],
     reason: "The node does not trust the registry's certificate.",
     next:
       'If the registry or a proxy uses a private CA, add that CA as docs/image.md describes. ' +
       'Otherwise, check the host name and the certificate.',
-    isOutage: true,
   },
   {
-    sign: /no such host|\blookup \S+( on \S+)?: |getaddrinfo \w+ [\w-]+\.\w/,
+    kinds: ['dns', 'dns-timeout'],
     reason: 'The node cannot resolve the host name of the registry or its proxy.',
     next:
       'Check the host name, and that this machine is online. After a change of network or VPN, nodes may still use ' +
       'the old DNS server, which `kubelab doctor` checks. To fix that, run `kubelab stop` and `kubelab start`, ' +
       'or `docker compose restart`.',
-    isOutage: true,
   },
   {
-    sign: /dial tcp|timeout|timed out|deadline exceeded|HTTP response to HTTPS/i,
+    kinds: ['timeout', 'connection'],
     reason: 'The node cannot connect to the registry.',
     next: `Check the registry's address, and that this machine is online. ${OTHER_ROUTE}`,
-    isOutage: true,
   },
   {
-    sign: /no match(ing manifest)? for/,
+    kinds: ['server'],
+    reason: 'The registry, or a proxy on the way to it, reports an error of its own.',
+    next: `Check the registry's status page. The kubelet retries automatically. ${OTHER_ROUTE}`,
+  },
+  {
+    kinds: ['platform'],
     reason: "It was not built for the node's architecture.",
     next: ({ node }) => architectureStep(node),
   },
   {
-    sign: /not found|manifest unknown/,
+    kinds: ['not-found'],
     reason: 'The registry has no image with that name and tag.',
     next: `Correct the name or tag. ${LOAD}`,
   },
@@ -96,12 +93,13 @@ export function explainPullError(
   { image = '', imagePullPolicy }: Partial<Container>,
   error: string,
 ): { readonly reason: string; readonly next: string } | undefined {
-  const known = PULL_ERRORS.find(({ sign }) => sign.test(error));
+  const kind = classifyPullError(image, error);
+  const known = kind && PULL_ERRORS.find(({ kinds }) => kinds.includes(kind));
   if (known === undefined) return undefined;
 
   const { node, object: pod } = facts;
   const next = typeof known.next === 'string' ? known.next : known.next(facts, image);
-  if (!known.isOutage || imagePullPolicy !== 'Always' || !hasImage(node, image))
+  if (isRejection(kind) || imagePullPolicy !== 'Always' || !hasImage(node, image))
     return { reason: known.reason, next };
 
   const where = pod && controllerOf(pod) ? "in the workload's pod template" : 'and recreate the pod';
@@ -116,18 +114,20 @@ export function explainPullError(
 }
 
 function hasImage(node: Node | undefined, image: string): boolean {
-  const wanted = shortName(image);
-  return (node?.status?.images ?? []).some(({ names }) => names?.some((name) => shortName(name) === wanted));
+  const wanted = versionOf(image);
+  return (node?.status?.images ?? []).some(({ names }) => names?.some((name) => versionOf(name) === wanted));
 }
 
 /** Docker lists `nginx:latest`, and containerd `docker.io/library/nginx:latest`. A digest overrides a tag. */
-function shortName(image: string): string {
-  return image.replace(/^(docker\.io\/)?(library\/)?|:latest$|:[^/@]*(?=@)/g, '');
+function versionOf(image: string): string {
+  const { registry, path, tag = 'latest', digest } = parseImageName(image);
+  return `${registry}/${path} ${digest ?? tag}`;
 }
 
 /** Returns the argument for `docker login`, which needs none for Docker Hub. */
 function registryIn(image: string): string[] {
-  return /^([^/]*[.:][^/]*|localhost)(?=\/)/.exec(shortName(image))?.slice(0, 1) ?? [];
+  const { registry } = parseImageName(image);
+  return registry === DEFAULT_REGISTRY ? [] : [registry];
 }
 
 function architectureStep(node: Node | undefined): string {

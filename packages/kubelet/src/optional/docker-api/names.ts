@@ -1,13 +1,9 @@
 /** Converts between containerd's full image names and Docker's short ones. */
-import { registryOf, withTag } from '../../core/image-names.ts';
+import { normalizeImage } from '@kubelab/api/image-name';
 
 /** Expands a short name such as `busybox` to `docker.io/library/busybox:latest`. Image IDs are returned unchanged. */
 export function fullName(name: string): string {
-  if (/^sha256:[0-9a-f]{64}$/.test(name)) return name;
-  const registry = registryOf(name);
-  const path = name.startsWith(`${registry}/`) ? name.slice(registry.length + 1) : name;
-  const isOfficial = registry === 'docker.io' && !path.includes('/');
-  return withTag(`${registry}/${isOfficial ? 'library/' : ''}${path}`);
+  return /^sha256:[0-9a-f]{64}$/.test(name) ? name : normalizeImage(name);
 }
 
 /** Shortens a full name such as `docker.io/library/busybox:latest` to `busybox:latest`. */
