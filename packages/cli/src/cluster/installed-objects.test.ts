@@ -13,7 +13,7 @@ const stored = (name: string, fields = {}) => ({ value: valueOf({ metadata: { na
 const rulesOf = (objects: Objects, key: string) => objectOf<ClusterRole>(objects.get(key))?.rules ?? [];
 
 /** The roles of a lab that has just started. */
-const TODAY = await withInstalledObjects(LAB, new Map(), new Map([[OWN, stored('own')]]));
+const TODAY = await withInstalledObjects(LAB, new Map(), new Map());
 
 test("an old save gets today's roles and rules, and a second reset changes nothing", async () => {
   const saved = new Map(TODAY);
@@ -23,6 +23,7 @@ test("an old save gets today's roles and rules, and a second reset changes nothi
   const first = await withInstalledObjects(LAB, saved, TODAY);
   assert.deepEqual(first.get(PUBLISHER), TODAY.get(PUBLISHER));
   assert.ok(rulesOf(first, DNS).length > 1);
+  assert.ok((await withInstalledObjects(LAB, saved, saved)).has(PUBLISHER), 'while an old API server runs');
   assert.deepEqual(await withInstalledObjects(LAB, saved, first), first);
 });
 

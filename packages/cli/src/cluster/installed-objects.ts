@@ -48,10 +48,6 @@ export async function withInstalledObjects(
     if (stored !== undefined) all.set(key, { value: stored.value });
   }
 
-  // The API server has reconciled the live roles, so the policy is loaded only if the saved ones differ.
-  const keys = [...all.keys(), ...live.keys()].filter(isRbac);
-  if (keys.every((key) => all.get(key)?.value === live.get(key)?.value)) return all;
-
   const { reconciledPolicy } = await import('@kubelab/apiserver/saved-policy');
   const storedAt = (key: string) => saved.get(key) ?? live.get(key);
   const policy = reconciledPolicy((key) => objectOf(storedAt(key)), { clock: realClock, random: realRandom });
