@@ -386,6 +386,16 @@ suite('the entries of a file after a node was removed', () => {
     );
   });
 
+  test('an entry with a new name adds its node, wherever it is in the list', async () => {
+    const file = { nodes: [...named('alpha').nodes, { count: 3 }] };
+    assert.deepEqual(await result(testPlan({ nodes: 2 }), file), [
+      'node-1 undefined',
+      'node-2 undefined',
+      'alpha alpha',
+      'node-4 undefined',
+    ]);
+  });
+
   test('named entries add only the nodes that they name', async () => {
     const before = withoutFirst(named('alpha', 'beta', 'gamma'));
     assert.deepEqual(await result(before, named('beta', 'gamma')), ['beta beta', 'gamma gamma']);

@@ -1,6 +1,6 @@
 /** Decides which node of a lab each entry of a configuration's `nodes` describes. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import { UsageError } from '@kubelab/component-base';
+import { must, UsageError } from '@kubelab/component-base';
 import {
   type LabPlan,
   type LabRequest,
@@ -17,21 +17,22 @@ type Ordered = (NodeSettings | undefined)[];
 /**
  * Returns the entries in the order of the lab's nodes, with gaps for the nodes that have none. `names` are
  * those of the existing nodes, with gaps for removed ones, and the first `hosts` nodes run the control plane.
- * An entry describes the node that has its name, or else the next node of its role. The place of a removed node
- * goes to an entry with a new name, or to one of the last entries. With `refills`, it goes to the entry at its
- * position instead.
+ * An entry describes the node that has its name, or else the next node of its role. If the entries add nodes,
+ * these are the ones at the positions that have no node. With `keepsGaps`, they are instead the entries with new
+ * names, and then the last ones.
  */
 export function orderNodes(
   entries: readonly NodeSettings[],
   names: readonly (string | undefined)[],
   hosts: number,
-  refills = false,
+  keepsGaps = false,
 ): Ordered {
   const ordered: Ordered = [];
   const placeOf = ({ name }: NodeSettings) => (name === undefined ? -1 : names.indexOf(name));
   for (const entry of entries) if (placeOf(entry) >= 0) ordered[placeOf(entry)] = entry;
 
-  const others = entries.filter((entry) => placeOf(entry) < 0);
+  // The entries are copied, because `count` repeats one object.
+  const others = entries.filter((entry) => placeOf(entry) < 0).map((entry) => ({ ...entry }));
   const places = Array.from({ length: Math.max(hosts, names.length) + others.length }, (_, at) => at);
   const free = places.filter((at) => ordered[at] === undefined);
   const ofHosts = free.filter((at) => at < hosts);
@@ -43,16 +44,30 @@ export function orderNodes(
 
   const existing = free.filter((at) => at >= hosts && names[at] !== undefined);
   const unused = free.filter((at) => at >= hosts && names[at] === undefined);
-  const unplaced = workers.filter((entry) => {
-    const at =
-      entry.name !== undefined && (unused[0] ?? Infinity) < names.length ? unused.shift() : undefined;
-    if (at !== undefined) ordered[at] = entry;
-    return at === undefined;
-  });
+  const assign = (some: readonly NodeSettings[], to: readonly number[]) => {
+    for (const [position, entry] of some.entries()) ordered[must(to[position])] = entry;
+  };
+  const addedCount = Math.max(0, workers.length - existing.length);
+  const gapCount = unused.filter((at) => at < names.length).length;
+  const named = workers
+    .filter(({ name }) => name !== undefined)
+    .slice(0, Math.max(gapCount, keepsGaps ? addedCount : 0));
+  const rest = workers.filter((entry) => !named.includes(entry));
 
-  const rest = [...existing, ...unused].slice(0, unplaced.length);
-  if (refills) rest.sort((a, b) => a - b);
-  for (const [position, at] of rest.entries()) ordered[at] = unplaced[position];
+  if (keepsGaps) {
+    const kept = rest.splice(0, existing.length);
+    assign(kept, existing);
+    assign(
+      workers.filter((entry) => !kept.includes(entry)),
+      unused,
+    );
+  } else {
+    assign(named, unused.splice(0, named.length));
+    assign(
+      rest,
+      [...existing, ...unused].slice(0, rest.length).toSorted((a, b) => a - b),
+    );
+  }
   return Array.from(ordered);
 }
 
@@ -90,8 +105,9 @@ export function nodesOfRequest(
 }
 
 /**
- * If a file adds nodes after one was removed, it may still have the removed node's entry, or a new one at its
- * end. Returns the order that leaves the existing nodes as they are, and throws a usage error if neither does.
+ * A file that adds nodes can be read in two ways: after a removal, for example, it may still have the removed
+ * node's entry, or a new one at its end. Returns the order that leaves the existing nodes as they are. If neither
+ * does, positions count, unless a removal has shifted them: then it throws a usage error.
  */
 function clearOrder(
   entries: readonly NodeSettings[],
@@ -99,7 +115,7 @@ function clearOrder(
   hosts: number,
 ): Ordered {
   const names = Array.from(nodes, (node) => node?.name);
-  const orders = [orderNodes(entries, names, hosts), orderNodes(entries, names, hosts, true)] as const;
+  const orders = [orderNodes(entries, names, hosts, true), orderNodes(entries, names, hosts)] as const;
   const isUnclear = (at: number) =>
     nodes[at] !== undefined && !isDeepStrictEqual(orders[0][at], orders[1][at]);
   const changes = (entry: NodeSettings | undefined, at: number) =>
@@ -107,6 +123,7 @@ function clearOrder(
 
   const order = orders.find((each) => !each.some(changes));
   if (order !== undefined) return order;
+  if (!names.includes(undefined)) return orders[1];
 
   const unclear = listNames(nodes.flatMap((node, at) => (node && isUnclear(at) ? node.name : [])));
   throw new UsageError(
