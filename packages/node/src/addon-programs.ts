@@ -12,6 +12,8 @@ import type { NodeFlags } from './flags.ts';
 /** The node's programs and libraries. `/usr` is not mounted as a whole, because kube-proxy's launcher is in `/usr/local/bin`. */
 const SYSTEM_PATHS = [
   ...['bin', 'sbin', 'lib', 'lib64'].flatMap((name) => [`/${name}`, `/usr/${name}`]),
+  // In the base image that is built without a network, `/bin/sh` links to this file.
+  '/usr/local/bin/sh',
   '/usr/local/lib',
   '/usr/share',
   '/nix/store',
