@@ -72,4 +72,23 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     ['member.ts', 'released'],
     ['container-inputs.ts', 'index.ts', 'main.ts'],
   ],
+  lab: [
+    // The plan, and helpers
+    ['core', 'connect.ts', 'files.ts', 'lock.ts', 'main-file.ts', 'request.ts', 'tools.ts', 'umask.ts'],
+    ['fault-log.ts', 'run.ts', 'self.ts'],
+    ['images', 'iptables.ts', 'processes'],
+    // A lab's files, and what runs its members
+    ['folder'],
+    ['drivers'],
+    // Operations on a lab that is open
+    ['api.ts', 'operate.ts', 'publisher'],
+    ['saves'],
+    ['running-lab.ts'],
+    ['in-container'],
+    // Finding a lab
+    ['compose'],
+    ['open.ts'],
+    ['proxy', 'testing'],
+    ['entries', 'index.ts', 'released-paths.ts'],
+  ],
 };

@@ -9,7 +9,7 @@ import { removeTree } from '@kubelab/component-base/remove-tree';
 import { importCopiedBase } from '../../images/base.ts';
 import { docker } from '../../packages/lab/src/drivers/docker/engine.ts';
 import { saveFiles } from '../../packages/lab/src/saves/claim-files.ts';
-import { unpack } from '../../packages/lab/src/saves/volume-archive.ts';
+import { unpack } from '../../packages/lab/src/drivers/volume-archive.ts';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { execute, ownName, ROOT } from '../support/lab.ts';
 import { findBusybox } from '../support/test-image.ts';

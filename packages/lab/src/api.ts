@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
@@ -7,10 +6,10 @@ import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
 import { harmless, oncePer } from '@kubelab/component-base';
 import { lookupOnce } from '@kubelab/component-base/lookup';
-import { pathExists } from '@kubelab/component-base/path-exists';
 import { describeLab } from './core/description.ts';
 import { balancerOf, fromHost } from './core/plan.ts';
 import type { DriverLab } from './drivers/driver.ts';
+import { credentialsOf } from './folder/pki.ts';
 import { sendRequest } from './request.ts';
 
 const ANSWER_MS = 10_000;
@@ -76,13 +75,6 @@ export class ApiClient {
       secureContext: createSecureContext(credentialsOf(this.#pki, this.#user)),
     }));
   }
-}
-
-function credentialsOf(pki: string, user: User) {
-  if (!pathExists(join(pki, `${user}.crt`)))
-    throw new Error(`the lab has no certificate "${user}.crt": run "kubelab up" to create one`);
-  const read = (file: string) => readFileSync(join(pki, file));
-  return { ca: read('ca.crt'), cert: read(`${user}.crt`), key: read(`${user}.key`) };
 }
 
 function apiUrl({ plan }: DriverLab): string {

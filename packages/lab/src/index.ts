@@ -6,7 +6,7 @@ export { withdrawClaim } from './folder/claims.ts';
 export { LabFolder, labHome, labNames, type LabState } from './folder/folder.ts';
 export { withRemovalLock } from './folder/locks.ts';
 export * from './open.ts';
-export { inTurns, isOperation, operate, type Operation, OPERATIONS } from './operate.ts';
+export { inTurns, isOperation, markDown, operate, type Operation, OPERATIONS, setDown } from './operate.ts';
 export type { MemberLog, RunningLab, RunningMember, ShownMember, StoreAccess, Usage } from './running-lab.ts';
 export { manifestFile, manifestName } from './core/control-plane-pods.ts';
 

@@ -1,4 +1,4 @@
-import { expecting, nearest, UsageError } from '@kubelab/component-base';
+import { nearest, UsageError } from '@kubelab/component-base';
 import { COMPOSE_LAB } from './compose/plan.ts';
 import { describeLab } from './core/description.ts';
 import { listNames, namesOf } from './core/member-ranges.ts';
@@ -77,27 +77,6 @@ const NAMES_IN_COURSES: readonly (readonly [RegExp, string])[] = [
 /** Resolves member names and ranges, without duplicates. */
 export function requireMembers(plan: LabPlan, words: readonly string[]): MemberPlan[] {
   return [...new Set(words.flatMap((word) => namesOf(plan, word)))].map((name) => requireMember(plan, name));
-}
-
-/** Records which members were stopped on request. */
-export async function setDown(
-  lab: OpenLab,
-  change: (down: readonly string[]) => readonly string[],
-): Promise<void> {
-  // Record nothing for a Compose lab, because the container engine remembers which containers are stopped. Also, if the lab's folder had a
-  // state file, `kubelab down` would remove the folder.
-  if (!describeLab(lab.plan).managesMembers) return;
-  await lab.folder.update((state) => ({ ...state, down: [...new Set(change(state.down))] }));
-}
-
-/**
- * Records that these members are down, unless the disk is full, when stopping must still work. The record only
- * keeps a new supervisor from starting them.
- */
-export async function markDown(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
-  await setDown(lab, (down) => [...down, ...members.map(({ name }) => name)]).catch(
-    expecting('ENOSPC', 'EDQUOT'),
-  );
 }
 
 /**

@@ -1,7 +1,9 @@
+import { expecting } from '@kubelab/component-base';
+import { describeLab } from './core/description.ts';
 import type { MemberPlan } from './core/plan.ts';
 import { requireOwnContainers } from './drivers/docker/shared-container.ts';
+import type { OpenLab } from './drivers/driver.ts';
 import { logFault, noteFault, type Operation, OPERATIONS } from './fault-log.ts';
-import { markDown, type OpenLab, setDown } from './open.ts';
 
 export { type Operation, OPERATIONS };
 
@@ -31,6 +33,27 @@ export async function operate(
   if (operation === 'kill' || operation === 'stop') await markDown(lab, members);
   await logFault(lab.folder.images, operation, members, () =>
     inTurns(members, (member) => lab.driver[operation](lab, member)),
+  );
+}
+
+/** Records which members were stopped on request. */
+export async function setDown(
+  lab: OpenLab,
+  change: (down: readonly string[]) => readonly string[],
+): Promise<void> {
+  // Record nothing for a Compose lab, because the container engine remembers which containers are stopped. Also, if the lab's folder had a
+  // state file, `kubelab down` would remove the folder.
+  if (!describeLab(lab.plan).managesMembers) return;
+  await lab.folder.update((state) => ({ ...state, down: [...new Set(change(state.down))] }));
+}
+
+/**
+ * Records that these members are down, unless the disk is full, when stopping must still work. The record only
+ * keeps a new supervisor from starting them.
+ */
+export async function markDown(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
+  await setDown(lab, (down) => [...down, ...members.map(({ name }) => name)]).catch(
+    expecting('ENOSPC', 'EDQUOT'),
   );
 }
 

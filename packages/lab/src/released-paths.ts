@@ -123,7 +123,7 @@ export {
   volumeMount,
   WITHOUT_SELINUX_LABEL,
 } from './drivers/docker/containers.ts';
-export { mergeRegistries, registriesOfEngine } from './drivers/docker/core/engine-registries.ts';
+export { mergeRegistries, registriesOfEngine } from './core/engine-registries.ts';
 export {
   ANY_ENGINE,
   hasSecurityOption,
@@ -229,7 +229,7 @@ export {
   withMachineSettings,
   writeDaemonConfig,
 } from './folder/engine-config.ts';
-export { flushFolder, flushLab } from './folder/flush.ts';
+export { flushFolder, flushLab } from './drivers/flush.ts';
 export { LabFolder, labHome, labNames } from './folder/folder.ts';
 export { engineSettings, writeNodeFiles } from './folder/node-files.ts';
 export { giveToOwnerOf, hasForeignFolder } from './folder/owners.ts';
@@ -249,9 +249,8 @@ export {
   openLab,
   requireMember,
   requireMembers,
-  setDown,
 } from './open.ts';
-export { inTurns, isOperation, operate } from './operate.ts';
+export { inTurns, isOperation, operate, setDown } from './operate.ts';
 export { cgroupFolders, isUnified, removeCgroup, setFrozen } from './processes/cgroups.ts';
 export { endLeftovers, recordPids } from './processes/leftovers.ts';
 export { ProcessManager as Keeper } from './processes/process-manager.ts';
@@ -294,7 +293,7 @@ export { FIRST_READY, requireSaveName, SaveFolder } from './saves/save-folder.ts
 export { saveFirstReady, saveLab } from './saves/save.ts';
 export { StoreCopy } from './saves/store-copy.ts';
 export { keyBytes, keyText, operationOf, StoreGateway, StoreRefusal } from './saves/store-gateway.ts';
-export { EXACT, HARMLESS } from './saves/volume-archive.ts';
+export { EXACT, HARMLESS } from './drivers/volume-archive.ts';
 export { findProgram, isProgram, missingTools } from './tools.ts';
 
 export const ROOTLESS_REFUSED =

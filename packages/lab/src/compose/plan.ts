@@ -1,9 +1,8 @@
 import type { LabIpFamily } from '../core/settings.ts';
-import type { LabPlan } from '../core/plan.ts';
+import { COMPOSE_LAB, type LabPlan } from '../core/plan.ts';
 import { planLab } from '../core/planning.ts';
 
-/** The name of the Compose lab, and of its folder beside `docker-compose.yml`. */
-export const COMPOSE_LAB = 'lab';
+export { COMPOSE_LAB };
 
 /**
  * The default host ports of the Compose lab. They are constants, because a Compose file cannot search for free ports. An environment

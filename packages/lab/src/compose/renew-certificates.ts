@@ -1,7 +1,7 @@
 import type { Clock, Logger } from '@kubelab/component-base';
 import type { PkiPlan } from '@kubelab/pki';
 import { docker } from '../drivers/docker/engine.ts';
-import { findOwnLab, listContainers } from '../drivers/docker/inside/list.ts';
+import { findOwnLab, listContainers } from '../in-container/list.ts';
 
 /**
  * Creates the Compose lab's missing certificates, and renews those that expire soon. Members read their

@@ -225,6 +225,9 @@ export function fromHost(plan: LabPlan, member: MemberPlan, port: string): strin
   return inside(member, port);
 }
 
+/** The name of the Compose lab, and of its folder beside `docker-compose.yml`. */
+export const COMPOSE_LAB = 'lab';
+
 const SMALL_LAB_NODES_MAX = 100;
 
 /** Reports whether a lab has so many nodes that its processes need other heap sizes and another startup order. */

@@ -1,8 +1,8 @@
 import type { MemberPaths } from '../core/member-command.ts';
-import type { LabPlan, MemberPlan } from '../core/plan.ts';
+import type { MemberPlan } from '../core/plan.ts';
 import type { StartedWith } from '../core/restarts.ts';
-import type { LabFolder, LabState } from '../folder/folder.ts';
-import type { Place } from '../saves/volume-archive.ts';
+import type { DriverLab, LabState } from '../folder/folder.ts';
+import type { Place } from './volume-archive.ts';
 
 /** The path of the Docker socket inside a node. */
 export const DOCKER_SOCKET = '/run/docker.sock';
@@ -23,11 +23,7 @@ export interface MemberStatus {
   readonly startedWith?: StartedWith | undefined;
 }
 
-/** A lab on this machine as its driver sees it. */
-export interface DriverLab {
-  readonly folder: LabFolder;
-  readonly plan: LabPlan;
-}
+export type { DriverLab };
 
 export interface StartOptions {
   /** If true, certificates and kubeconfigs that the user has removed from a control-plane node are not restored. */

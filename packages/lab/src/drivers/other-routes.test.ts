@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { suite, test } from 'node:test';
-import { routeScript } from './docker/inside/host-routes.ts';
+import { routeScript } from '../in-container/host-routes.ts';
 import { coveringRoutesCommand, hasLabRoute, otherRouteIn, unlessCovered } from './other-routes.ts';
 
 const skip =

@@ -12,7 +12,7 @@ import { takeBriefLock } from '../folder/locks.ts';
 import { endLeftovers } from '../processes/leftovers.ts';
 import type { KeptProcess, KeptState } from '../processes/process-manager.ts';
 import { spawnDetached } from '../processes/spawn.ts';
-import type { Place } from '../saves/volume-archive.ts';
+import type { Place } from './volume-archive.ts';
 import { kubelabCommand } from '../self.ts';
 import { bundleMembers } from './bundle-members.ts';
 import type { Driver, DriverLab, MemberState, MemberStatus } from './driver.ts';

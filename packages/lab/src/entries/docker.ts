@@ -30,9 +30,9 @@ export {
   type MemberCommands,
   requireOwnContainers,
 } from '../drivers/docker/shared-container.ts';
-export { ContainerLab } from '../drivers/docker/inside/container-lab.ts';
-export { shownMember } from '../drivers/docker/inside/list.ts';
-export { watchContainers } from '../drivers/docker/inside/watch.ts';
+export { ContainerLab } from '../in-container/container-lab.ts';
+export { shownMember } from '../in-container/list.ts';
+export { watchContainers } from '../in-container/watch.ts';
 
 // Kept for users of earlier releases.
 export { CONTAINER_PATHS, HOSTED_PATHS, memberStateOf } from '../drivers/docker/containers.ts';
@@ -42,6 +42,6 @@ export { cutContainer, CutMarks, reconnectContainer } from '../drivers/docker/op
 export { hostedProcesses } from '../drivers/docker/released.ts';
 export { refuseAlone } from '../drivers/docker/shared-container.ts';
 export { moveManifest, signalHosted } from '../drivers/docker/static-pods.ts';
-export { parseStats } from '../drivers/docker/inside/container-lab.ts';
-export { chooseNode, ContainerRoutes, routeScript } from '../drivers/docker/inside/host-routes.ts';
-export { findOwnLab, kindOf, listContainers } from '../drivers/docker/inside/list.ts';
+export { parseStats } from '../in-container/container-lab.ts';
+export { chooseNode, ContainerRoutes, routeScript } from '../in-container/host-routes.ts';
+export { findOwnLab, kindOf, listContainers } from '../in-container/list.ts';

@@ -15,8 +15,8 @@ export {
   withMachineSettings,
   writeDaemonConfig,
 } from '../folder/engine-config.ts';
-export { EXACT, HARMLESS } from '../saves/volume-archive.ts';
-export { flushLab } from '../folder/flush.ts';
+export { EXACT, HARMLESS } from '../drivers/volume-archive.ts';
+export { flushLab } from '../drivers/flush.ts';
 export { takeCreationLock, withRemovalLock } from '../folder/locks.ts';
 export { readProxyFiles, recordedMarks, recordMarks, writeNodeFiles } from '../folder/node-files.ts';
 export { giveToOwnerOf } from '../folder/owners.ts';

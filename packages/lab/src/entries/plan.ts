@@ -154,5 +154,5 @@ export {
   nodeRegistries,
   OF_DESKTOP,
   type ProxyFiles,
-} from '../drivers/docker/core/engine-registries.ts';
+} from '../core/engine-registries.ts';
 export { CONTROLLERS } from '../drivers/docker/core/rootless.ts';

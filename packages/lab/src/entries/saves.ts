@@ -10,7 +10,7 @@ export { withPlan } from '../saves/saved-nodes.ts';
 export type { Site } from '../saves/site.ts';
 export { type KeyValue, type Ranged, StoreGateway } from '../saves/store-gateway.ts';
 export { type UndoOptions } from '../saves/undo.ts';
-export { pack, type Place, runAt, unpack } from '../saves/volume-archive.ts';
+export { pack, type Place, runAt, unpack } from '../drivers/volume-archive.ts';
 
 // Kept for users of earlier releases.
 export { isNodeReady as isReady } from '@kubelab/api/conditions';

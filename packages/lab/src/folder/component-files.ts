@@ -14,7 +14,7 @@ import {
 import { describeLab } from '../core/description.ts';
 import { hostPathOf, mountAt, type NodeMount } from '../core/mounts.ts';
 import { isPart } from '../core/upstream.ts';
-import type { DriverLab } from '../drivers/driver.ts';
+import type { DriverLab } from './folder.ts';
 
 /** The names of the fields that hold a file path in kubeconfigs and component configuration files (YAML or JSON). */
 const FILE_FIELDS =

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createAuthority } from '@kubelab/pki';
-import { nodeRegistries } from '../drivers/docker/core/engine-registries.ts';
+import { nodeRegistries } from '../core/engine-registries.ts';
 import { hasProxy } from '../core/proxies.ts';
 import { readClientProxies, readRegistryAuthorities } from './engine-config.ts';
 

@@ -6,8 +6,7 @@ import { dirname, join, resolve } from 'node:path';
 import { attempt, harmless, ifMissing, UsageError } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
-import { COMPOSE_LAB } from '../compose/plan.ts';
-import type { LabPlan } from '../core/plan.ts';
+import { COMPOSE_LAB, type LabPlan } from '../core/plan.ts';
 import type { StartedWith } from '../core/restarts.ts';
 import { hasCode, replaceFile, targetOfDraft } from '../files.ts';
 import { takeBriefLock } from './locks.ts';
@@ -52,6 +51,12 @@ export interface LabState {
   readonly startedWith?: Readonly<Record<string, StartedWith>>;
   /** Set until `kubelab restore` has copied all data. Such a lab can only be removed or restored again. */
   readonly isRestoring?: true;
+}
+
+/** A lab on this machine as its driver sees it. */
+export interface DriverLab {
+  readonly folder: LabFolder;
+  readonly plan: LabPlan;
 }
 
 /** The folder of one lab below `$KUBELAB_HOME` (default `~/.kubelab`). */

@@ -9,12 +9,7 @@ import { marksOf, type NodeMarks } from '../core/node-marks.ts';
 import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
 import { proxiesOf, proxyVariables } from '../core/proxies.ts';
 import type { RegistrySettings } from '../core/settings.ts';
-import {
-  type EngineRegistryInfo,
-  nodeRegistries,
-  type ProxyFiles,
-} from '../drivers/docker/core/engine-registries.ts';
-import type { DriverLab } from '../drivers/driver.ts';
+import { type EngineRegistryInfo, nodeRegistries, type ProxyFiles } from '../core/engine-registries.ts';
 import { replaceFile } from '../files.ts';
 import { run } from '../run.ts';
 import { privateAuthorities, readCertificates } from './authorities.ts';
@@ -25,7 +20,7 @@ import {
   readMachineConfig,
   readRegistryAuthorities,
 } from './engine-config.ts';
-import type { LabFolder } from './folder.ts';
+import type { DriverLab, LabFolder } from './folder.ts';
 
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs';
 

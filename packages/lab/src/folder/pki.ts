@@ -1,10 +1,12 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { naming } from '@kubelab/component-base/errors';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import type { PkiExpiry, PkiPlan } from '@kubelab/pki';
-import { adminAccess } from '../api.ts';
 import { describeLab, requireCapability } from '../core/description.ts';
 import { memberAddresses } from '../core/ip-family.ts';
 import { apiAddress, balancerOf, inside, type LabPlan, membersOf, nthAddress } from '../core/plan.ts';
-import type { DriverLab } from '../drivers/driver.ts';
+import type { DriverLab } from './folder.ts';
 
 /**
  * Creates missing certificates and kubeconfigs, and renews certificates that expire soon. Returns true if it renewed any: members that
@@ -74,10 +76,21 @@ export async function pkiExpiry({ folder, plan }: DriverLab): Promise<PkiExpiry 
 export async function adminKubeconfig({ folder, plan }: DriverLab): Promise<string> {
   requireCapability(plan, 'hasControlPlane');
   const { adminKubeconfigText } = await import('@kubelab/pki/kubeconfig');
-  const { ca, cert, key } = (await adminAccess({ folder, plan }).catch(naming(`${folder.path}/pki`)))
-    .identity;
+  const { ca, cert, key } = credentialsOf(join(folder.path, 'pki'), 'admin');
   const access = { lab: plan.name, context: plan.context, publicServer: `https://${apiAddress(plan)}` };
   return adminKubeconfigText(access, String(ca), { cert: String(cert), key: String(key) });
+}
+
+/** Reads the CA's certificate and a user's certificate and key from the lab's folder `pki`. */
+export function credentialsOf(pki: string, user: string) {
+  try {
+    if (!pathExists(join(pki, `${user}.crt`)))
+      throw new Error(`the lab has no certificate "${user}.crt": run "kubelab up" to create one`);
+    const read = (file: string) => readFileSync(join(pki, file));
+    return { ca: read('ca.crt'), cert: read(`${user}.crt`), key: read(`${user}.key`) };
+  } catch (error) {
+    return naming(pki)(error);
+  }
 }
 
 export function labPkiPlan(plan: LabPlan): PkiPlan {

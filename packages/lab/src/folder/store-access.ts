@@ -2,8 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fromHost, membersOf } from '../core/plan.ts';
 import type { OutsideStore } from '../core/upstream.ts';
-import type { DriverLab } from '../drivers/driver.ts';
-import type { GatewayAccess } from '../saves/store-gateway.ts';
+import type { DriverLab } from './folder.ts';
 
 /** Returns the lab's etcd URLs as seen from this machine, and the paths of the etcd admin credentials. */
 export function storeAccess({ folder, plan }: DriverLab): OutsideStore {
@@ -19,7 +18,7 @@ export function storeAccess({ folder, plan }: DriverLab): OutsideStore {
 }
 
 /** Like `storeAccess`, but returns the files' contents instead of their paths, for use with a `StoreGateway`. */
-export async function gatewayAccess(lab: DriverLab): Promise<GatewayAccess> {
+export async function gatewayAccess(lab: DriverLab) {
   const { urls, caFile, certFile, keyFile } = storeAccess(lab);
   const read = async (file: string | undefined) => (file === undefined ? undefined : readFile(file, 'utf8'));
   return { urls, ca: await read(caFile), cert: await read(certFile), key: await read(keyFile) };

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { pack, type Place, runAt, unpack } from './volume-archive.ts';
+import { pack, type Place, runAt, unpack } from '../drivers/volume-archive.ts';
 
 /** Maps each volume to a digest of its files' names, sizes, times, modes and owners. */
 type Digests = Readonly<Record<string, string>>;

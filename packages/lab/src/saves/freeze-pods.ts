@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Pod } from '@kubelab/api';
-import type { Place } from './volume-archive.ts';
+import type { Place } from '../drivers/volume-archive.ts';
 
 /** A default liveness probe restarts a container that has not responded for more than 20 seconds. */
 const FROZEN_SECONDS_MAX = 20;

@@ -1,6 +1,6 @@
 /** Exports of earlier releases that kubelab itself no longer uses. */
 import { type ChangedVolumes, digestsAt, type DigestsByPlace, HANDLE, VolumeRestore } from './claim-files.ts';
-import type { Place } from './volume-archive.ts';
+import type { Place } from '../drivers/volume-archive.ts';
 
 interface Changes extends ChangedVolumes {
   /** The changed volumes that the save contains. */

@@ -11,7 +11,7 @@ import { FIRST_READY, requireSaveName, type Save, type SaveContents } from './sa
 import type { Site } from './site.ts';
 import { StoreCopy } from './store-copy.ts';
 import { StoreGateway } from './store-gateway.ts';
-import type { Place } from './volume-archive.ts';
+import type { Place } from '../drivers/volume-archive.ts';
 
 const NAMESPACES = '/registry/namespaces/';
 /**

@@ -2,7 +2,7 @@ import type { MemberKind } from '../core/plan.ts';
 import type { NodeSettings } from '../core/settings.ts';
 import type { NodeCnis } from './node-cni.ts';
 import type { NodeConfigurations } from './node-configuration.ts';
-import type { Place } from './volume-archive.ts';
+import type { Place } from '../drivers/volume-archive.ts';
 import type { SaveFolder } from './save-folder.ts';
 import type { GatewayAccess } from './store-gateway.ts';
 

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { isWithin } from '../../core/mounts.ts';
 import { run } from '../../run.ts';
-import { EXACT } from '../../saves/volume-archive.ts';
+import { EXACT } from '../volume-archive.ts';
 import { WITHOUT_SELINUX_LABEL } from './containers.ts';
 import { docker } from './engine.ts';
 import { filterTar, type Selector, type TarEntry, type TarFile } from './filter-tar.ts';

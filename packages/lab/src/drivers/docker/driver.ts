@@ -16,7 +16,7 @@ import { takeBriefLock } from '../../folder/locks.ts';
 import { certifyAddresses } from '../../folder/pki.ts';
 import { rotateLogs } from '../../processes/rotate-logs.ts';
 import { run, tryRun } from '../../run.ts';
-import type { Place } from '../../saves/volume-archive.ts';
+import type { Place } from '../volume-archive.ts';
 import {
   DOCKER_SOCKET,
   type Driver,

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { failingWith } from '../../run.ts';
-import type { Place } from '../../saves/volume-archive.ts';
+import type { Place } from '../volume-archive.ts';
 import { CONTAINER_PATHS, SHARED_VOLUMES, WITHOUT_SELINUX_LABEL } from './containers.ts';
 import { docker, NOT_RUNNING } from './engine.ts';
 import { CONTROLLER_SIGNALS } from './shared-container.ts';

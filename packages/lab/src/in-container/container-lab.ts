@@ -1,16 +1,21 @@
-import type { NodeMarks } from '../../../core/node-marks.ts';
-import { logFault, type Operation } from '../../../fault-log.ts';
-import { recordedMarks } from '../../../folder/node-files.ts';
-import { outputOf } from '../../../run.ts';
-import type { MemberLog, RunningLab, RunningMember, StoreAccess, Usage } from '../../../running-lab.ts';
-import type { Site } from '../../../saves/site.ts';
-import { refuseToCutPod } from '../../static-pods.ts';
-import { CONTAINER_PATHS, HOSTED_PATHS } from '../containers.ts';
-import { docker } from '../engine.ts';
-import { LABELS } from '../objects.ts';
-import { cutContainer, CutMarks, operateContainer, reconnectContainer } from '../operations.ts';
-import { refuseAlone } from '../shared-container.ts';
-import { hostedProcesses, killHosted, moveManifest, signalHosted } from '../static-pods.ts';
+import type { NodeMarks } from '../core/node-marks.ts';
+import { logFault, type Operation } from '../fault-log.ts';
+import { recordedMarks } from '../folder/node-files.ts';
+import { outputOf } from '../run.ts';
+import type { MemberLog, RunningLab, RunningMember, StoreAccess, Usage } from '../running-lab.ts';
+import type { Site } from '../saves/site.ts';
+import { refuseToCutPod } from '../drivers/static-pods.ts';
+import { CONTAINER_PATHS, HOSTED_PATHS } from '../drivers/docker/containers.ts';
+import { docker } from '../drivers/docker/engine.ts';
+import { LABELS } from '../drivers/docker/objects.ts';
+import {
+  cutContainer,
+  CutMarks,
+  operateContainer,
+  reconnectContainer,
+} from '../drivers/docker/operations.ts';
+import { refuseAlone } from '../drivers/docker/shared-container.ts';
+import { hostedProcesses, killHosted, moveManifest, signalHosted } from '../drivers/docker/static-pods.ts';
 import {
   type Container,
   findOwnLab,

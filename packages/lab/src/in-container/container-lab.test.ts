@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { onlyPrograms } from '../../../testing/programs.ts';
-import { LABELS } from '../objects.ts';
+import { onlyPrograms } from '../testing/programs.ts';
+import { LABELS } from '../drivers/docker/objects.ts';
 import { ContainerLab, parseStats } from './container-lab.ts';
 
 /** Creates a lab on a fake engine with containers in the given states. `calls` returns the docker commands that changed something. */

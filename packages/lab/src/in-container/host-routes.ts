@@ -1,6 +1,6 @@
 import { errorMessage, type Logger } from '@kubelab/component-base';
-import { ROUTE_METRIC, unlessCovered } from '../../other-routes.ts';
-import { docker } from '../engine.ts';
+import { ROUTE_METRIC, unlessCovered } from '../drivers/other-routes.ts';
+import { docker } from '../drivers/docker/engine.ts';
 import { type Container, kindOf } from './list.ts';
 
 type RouteNode = Pick<Container, 'member' | 'address' | 'gateway'> &

@@ -1,11 +1,11 @@
-import { recordedMarks } from '../../../folder/node-files.ts';
-import type { RunningLab } from '../../../running-lab.ts';
-import { readCnis } from '../../../saves/node-cni.ts';
-import { readConfigurations } from '../../../saves/node-configuration.ts';
-import { SaveFolder } from '../../../saves/save-folder.ts';
-import type { Site } from '../../../saves/site.ts';
-import { CONTAINER_PATHS } from '../containers.ts';
-import { holdContainers, placesInContainers } from '../saves.ts';
+import { recordedMarks } from '../folder/node-files.ts';
+import type { RunningLab } from '../running-lab.ts';
+import { readCnis } from '../saves/node-cni.ts';
+import { readConfigurations } from '../saves/node-configuration.ts';
+import { SaveFolder } from '../saves/save-folder.ts';
+import type { Site } from '../saves/site.ts';
+import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
+import { holdContainers, placesInContainers } from '../drivers/docker/saves.ts';
 import { type Container, kindOf } from './list.ts';
 
 export function containerSite(lab: RunningLab, containers: () => Promise<Container[]>): Site {

@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { isGeneratedNodeName } from '../../../core/node-names.ts';
-import { MEMBER_KINDS, type MemberKind } from '../../../core/plan.ts';
-import type { ShownMember } from '../../../running-lab.ts';
-import type { MemberState } from '../../driver.ts';
-import { memberStateOf } from '../containers.ts';
-import { docker, inspectContainers } from '../engine.ts';
-import { COMPOSE_LABELS, LABELS } from '../objects.ts';
-import { isTransient } from '../replace-node.ts';
-import { commandsIn } from '../shared-container.ts';
+import { isGeneratedNodeName } from '../core/node-names.ts';
+import { MEMBER_KINDS, type MemberKind } from '../core/plan.ts';
+import type { ShownMember } from '../running-lab.ts';
+import type { MemberState } from '../drivers/driver.ts';
+import { memberStateOf } from '../drivers/docker/containers.ts';
+import { docker, inspectContainers } from '../drivers/docker/engine.ts';
+import { COMPOSE_LABELS, LABELS } from '../drivers/docker/objects.ts';
+import { isTransient } from '../drivers/docker/replace-node.ts';
+import { commandsIn } from '../drivers/docker/shared-container.ts';
 
 export interface Container {
   readonly id: string;

@@ -1,5 +1,5 @@
-import { hasProxy, withoutLoopback } from '../../../core/proxies.ts';
-import type { Proxies, RegistrySettings } from '../../../core/settings.ts';
+import { hasProxy, withoutLoopback } from './proxies.ts';
+import type { Proxies, RegistrySettings } from './settings.ts';
 
 /** The registry settings in an engine's `/info` response. */
 export interface EngineRegistryInfo {

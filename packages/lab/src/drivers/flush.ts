@@ -1,8 +1,8 @@
 import { describeLab } from '../core/description.ts';
 import { membersOf } from '../core/plan.ts';
-import { NOT_RUNNING } from '../drivers/docker/engine.ts';
-import type { OpenLab } from '../open.ts';
 import { failingWith, NOT_INSTALLED, run } from '../run.ts';
+import { NOT_RUNNING } from './docker/engine.ts';
+import type { OpenLab } from './driver.ts';
 
 /** Flushes the file system that contains this folder. On macOS, `sync` ignores its arguments and flushes all file systems. */
 export async function flushFolder(path: string): Promise<void> {
