@@ -5,12 +5,13 @@ import {
   hasContainers,
   matchEntries,
   type Model,
+  type NodeModel,
   nodeOf,
   noLab,
   outcomes,
   settingOf,
 } from './model.ts';
-import { type Sequence, type Step, type Up, VERSION_5 } from './sequence.ts';
+import { type Entry, type Sequence, type Step, type Up, VERSION_5 } from './sequence.ts';
 import { entriesOf, SETTINGS, type Settings } from './settings.ts';
 
 /** What a user does with a released version before updating. */
@@ -158,16 +159,26 @@ function isValidUp(lab: Model, { flags, file, nodes, apiservers = 1 }: Up): bool
   // With the default timings, a standby would take over whenever the machine is busy for three seconds.
   if (apiservers > 1 && (setup.isLight || setup.timings === 'lab')) return false;
 
-  // A new name is ambiguous while a node has no entry: it could add a node or be meant for that one.
   const names = entries.flatMap(({ name }) => name ?? []);
-  const matches = matchEntries(contents.nodes, entries);
-  const added = matches.flatMap(([entry, node]) => (node === undefined ? entry : []));
+  if (new Set(names).size < names.length) return false;
   return (
-    new Set(names).size === names.length &&
-    !added.some(({ name }) => name?.startsWith('node-')) &&
-    (added.length === 0 || entries.length - added.length === contents.nodes.length) &&
-    Math.max(nodes ?? 0, entries.length) <= (hasContainers(lab) ? 3 : 4)
+    Math.max(nodes ?? 0, entries.length) <= (hasContainers(lab) ? 3 : 4) && isClear(contents.nodes, entries)
   );
+}
+
+/** Reports whether the entries have only one reading. That is in doubt only if they add nodes. */
+function isClear(nodes: readonly NodeModel[], entries: readonly Entry[]): boolean {
+  const matches = matchEntries(nodes, entries);
+  const added = matches.flatMap(([entry, node]) => (node === undefined ? entry : []));
+  if (added.length === 0) return true;
+  if (added.some(({ name }) => name?.startsWith('node-'))) return false;
+
+  // A new name may be an attempt to rename a node, unless the entries before it describe all the nodes.
+  if (matches.findIndex(([, node]) => node === undefined) !== nodes.length) return false;
+
+  // After a removal, the file may still have the entry of the removed node.
+  const hasGap = nodes.some(({ index }) => index > nodes.length);
+  return !hasGap || (added.length === 1 && matches.every(([{ name }, node]) => name || !node));
 }
 
 function areValidSettings(lab: Model, settings: Settings): boolean {

@@ -259,25 +259,31 @@ function* checkKubeconfigs({ kubeconfig }: Model, { kubeconfigs: { lab, user } }
   if (kubeconfig.isMerged) yield* compare('kubeconfig', "the number of the user's contexts", names.length, 2);
 }
 
-/** Checks that `up` has printed the labels and taints that it changed, and has said which settings must wait. */
+/** Checks that `up` has printed each change to an existing lab, and has said which settings must wait. */
 export function* checkOutput(before: Model, after: Model, output: string): Generator<Problem> {
-  const lines = output.split('\n');
-  for (const { name, labels, taints } of after.contents.nodes) {
+  if (before.phase === 'absent') return;
+  const mention = (...words: string[]) =>
+    output.split('\n').some((line) => words.every((word) => line.includes(word)))
+      ? []
+      : [{ check: 'output', detail: `no line mentions ${words.join(' and ')}:\n${output}` }];
+
+  for (const node of after.contents.nodes) {
+    const { name, labels } = node;
     const old = nodeOf(before, name);
     if (old === undefined) continue;
 
-    const keys = Object.keys({ ...old.labels, ...labels }).filter((key) => old.labels[key] !== labels[key]);
-    for (const key of isDeepStrictEqual(old.taints, taints) ? keys : [...keys, 'dedicated'])
-      if (!lines.some((line) => line.includes(name) && line.includes(key)))
-        yield { check: 'output', detail: `no line mentions the change of ${key} on ${name}:\n${output}` };
+    for (const key of Object.keys({ ...old.labels, ...labels }))
+      if (old.labels[key] !== labels[key]) yield* mention(name, key);
+    if (!isDeepStrictEqual(old.taints, node.taints)) yield* mention(name, 'dedicated');
+    for (const key of ['mounts', 'ports'] as const)
+      if (!isDeepStrictEqual(old[key], node[key])) yield* mention(key);
   }
+  if (after.contents.nodes.length > before.contents.nodes.length) yield* mention('Adding');
 
-  for (const name of SETTING_NAMES) {
-    const mustWait =
-      SETTINGS[name].isStored &&
-      before.phase === 'running' &&
-      settingOf(before, name) !== settingOf(after, name);
-    if (mustWait && after.mayRestart.length === 0 && !/"\S*kubelab stop/.test(output))
-      yield { check: 'output', detail: `no line says that ${name} needs a restart:\n${output}` };
+  for (const name of SETTING_NAMES.filter((each) => settingOf(before, each) !== settingOf(after, each))) {
+    const { flag, isStored } = SETTINGS[name];
+    yield* mention(flag('').replace(/=.*/, ''));
+    if (isStored && before.phase === 'running' && after.mayRestart.length === 0)
+      yield* mention('kubelab stop');
   }
 }

@@ -95,19 +95,16 @@ async function settingsInEffect(session: Session, { setup }: Model): Promise<Set
     pod.spec.tolerations?.find(({ key }) => key?.endsWith('/not-ready'))?.tolerationSeconds,
   );
 
-  // A port may by now belong to another lab, which has another UID for this pod's namespace.
-  const path = '/api/v1/namespaces/default';
-  const { uid } = (await session.ask<Pod>({ method: 'GET', path })).metadata;
   const open: string[] = [];
   for (const [name, port] of session.ports) {
     if (!SETTINGS.insecurePort.values.includes(name)) continue;
 
     const options = { signal: AbortSignal.timeout(CONNECT_MS), headers: { connection: 'close' } };
-    const answer = await fetch(`http://127.0.0.1:${port}${path}`, options).then(
+    const answer = await fetch(`http://127.0.0.1:${port}${CORE}/pods`, options).then(
       (each) => each.text(),
       String,
     );
-    if (answer.includes(String(uid))) open.push(name);
+    if (answer.includes('PodList')) open.push(name);
   }
 
   return {

@@ -109,13 +109,12 @@ class Run {
     this.#history = { ...this.#history, members };
   }
 
-  /** An `up` may stop the controller manager while it restarts nodes, but must not leave it so. */
+  /** These commands may stop the controller manager for a while, but must not leave it down. */
   async #checkNothingIsHeld({ setup, phase, faults, unfinished }: Model, step: Step): Promise<void> {
     const name = 'controller-manager-1';
     const mustRun =
       phase === 'running' && !unfinished && !(name in faults) && this.#history.members.has(name);
-    const hasReason = this.#models.some(({ mayRestart }) => mayRestart.includes('controller-manager'));
-    if (step.do !== 'up' || !mustRun || hasReason) return;
+    if (!mustRun || !['up', 'reset', 'minikube addons'].includes(step.do)) return;
 
     await this.#until(async () => {
       const state = (await membersOf(this.#session, setup)).get(name)?.state ?? 'down';

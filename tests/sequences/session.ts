@@ -1,13 +1,12 @@
 /** The lab of one run, with the user's home folder, the command line and a connection to the API. */
 import { spawn } from 'node:child_process';
-import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { must } from '@kubelab/component-base';
-import { canListen } from '@kubelab/lab/folder';
+import { freePort } from '@kubelab/component-base/testing';
 import { parse } from 'yaml';
 import { type Answer, type Call, Connection } from '../beside/connection.ts';
 import { extractCommit } from '../installation/check-out.ts';
@@ -39,11 +38,11 @@ export interface Kubeconfig {
 
 export const readKubeconfig = (path: string) => parse(readFileSync(path, 'utf8')) as Kubeconfig;
 
-/** Concurrent runs share these, so that they get different names and ports. Labs choose ports above 20000. */
-const next = { lab: 0, port: randomInt(11_000, 16_000) };
+// This is global, so that concurrent runs get different names.
+let labCount = 0;
 
 export class Session {
-  readonly lab = new TestLab('', ownName('sequences') + (next.lab++).toString(36));
+  readonly lab = new TestLab('', ownName('sequences') + (labCount++).toString(36));
   readonly userHome = join(this.lab.home, '.user');
   readonly userKubeconfig = join(this.userHome, '.kube/config');
   /** What the user has typed and done so far. */
@@ -95,10 +94,7 @@ export class Session {
   }
 
   async portOf(name: string): Promise<number> {
-    while (!this.ports.has(name)) {
-      const port = next.port++;
-      if (await canListen(port)) this.ports.set(name, port);
-    }
+    if (!this.ports.has(name)) this.ports.set(name, await freePort());
     return must(this.ports.get(name));
   }
 
