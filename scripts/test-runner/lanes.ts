@@ -18,7 +18,7 @@ function laneOf(file: string): Lane {
   if (file.startsWith('tests/beside/')) return 'beside';
   if (file.startsWith('tests/guest/')) return 'guest';
   if (file.endsWith('.long.test.ts')) return 'long';
-  return file.endsWith('.e2e.test.ts') || /^tests\/(?!sim\/|pods\/)/.test(file) ? 'e2e' : 'unit';
+  return file.endsWith('.e2e.test.ts') || /^tests\/(?!sim\/|pods\/|sequences\/)/.test(file) ? 'e2e' : 'unit';
 }
 
 /** Returns the lane's test files whose paths contain any of `words`. Files in `tests/` come first, because they take the longest. */

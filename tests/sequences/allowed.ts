@@ -173,12 +173,14 @@ function isClear(nodes: readonly NodeModel[], entries: readonly Entry[]): boolea
   if (added.length === 0) return true;
   if (added.some(({ name }) => name?.startsWith('node-'))) return false;
 
-  // A new name may be an attempt to rename a node, unless the entries before it describe all the nodes.
-  if (matches.findIndex(([, node]) => node === undefined) !== nodes.length) return false;
+  // A new name may also be an attempt to rename a node, unless it follows the nodes' entries or those have names.
+  const areNamed = matches.every(([{ name }, node]) => name || !node);
+  const areLast = matches.findIndex(([, node]) => node === undefined) === nodes.length;
+  if (entries.length - added.length < nodes.length || !(areNamed || areLast)) return false;
 
   // After a removal, the file may still have the entry of the removed node.
   const hasGap = nodes.some(({ index }) => index > nodes.length);
-  return !hasGap || (added.length === 1 && matches.every(([{ name }, node]) => name || !node));
+  return !hasGap || (added.length === 1 && areNamed);
 }
 
 function areValidSettings(lab: Model, settings: Settings): boolean {

@@ -4,7 +4,7 @@ import { after, suite, test } from 'node:test';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { generate } from './generate.ts';
 import type { Driver, Sequence } from './sequence.ts';
-import { option, unavailable, verify } from './verify.ts';
+import { option, verify } from './verify.ts';
 
 const SEEDS: Readonly<Record<Driver, string>> = { hollow: '1-40', netns: '1-3', docker: '1-3' };
 const SHRINK_ATTEMPTS = 60;
@@ -33,9 +33,5 @@ if (cases.some(([, { driver }]) => driver === 'docker') && !(await reserveEngine
 
 suite('generated sequences', { concurrency: Number(option('JOBS') ?? 2) }, () => {
   for (const [title, sequence] of cases)
-    test(title, async (t) => {
-      const reason = await unavailable(sequence);
-      if (reason) t.skip(reason);
-      else await verify(sequence, replay ? 0 : SHRINK_ATTEMPTS);
-    });
+    test(title, (t) => verify(t, sequence, replay ? 0 : SHRINK_ATTEMPTS));
 });

@@ -250,8 +250,9 @@ function addNode(lab: Model, entry: Entry): void {
 
 function changeNode(lab: Model, node: NodeModel, entry: Entry): void {
   const changes = (key: 'mounts' | 'ports') => !isDeepStrictEqual(entry[key] ?? node[key], node[key]);
+  // The controller manager is stopped while a node restarts, so that it evicts no pods.
   if (changes('mounts') || (changes('ports') && lab.setup.driver === 'docker'))
-    lab.mayRestart.push(node.name);
+    lab.mayRestart.push(node.name, 'controller-manager');
   if (changes('ports')) lab.isBalancerStale = true;
   Object.assign(node, entry);
 }

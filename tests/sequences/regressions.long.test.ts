@@ -1,7 +1,7 @@
 /** Generated sequences that once failed, as they were shrunk. Each of them fails with version 0.6.0. */
 import { suite, test } from 'node:test';
 import { type Sequence, VERSION_5 } from './sequence.ts';
-import { unavailable, verify } from './verify.ts';
+import { verify } from './verify.ts';
 
 const HOLLOW = { driver: 'hollow', isLight: true } as const;
 
@@ -50,10 +50,5 @@ const CASES: Record<string, Sequence> = {
 };
 
 suite('sequences that once failed', () => {
-  for (const [title, sequence] of Object.entries(CASES))
-    test(title, async (t) => {
-      const reason = await unavailable(sequence);
-      if (reason) t.skip(reason);
-      else await verify(sequence, 0);
-    });
+  for (const [title, sequence] of Object.entries(CASES)) test(title, (t) => verify(t, sequence));
 });

@@ -67,7 +67,7 @@ const TABLE = {
     values: ['iptables', 'nftables'],
     initial: NONE,
     flag: (value) => `--proxy-mode=${value}`,
-    restarts: ['node'],
+    restarts: ['node', MANAGER],
     shownBy: { kind: 'node', word: /^--proxy-mode=(.*)/ },
   },
   // The values are names of ports, which `commands.ts` replaces with numbers.

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import type { TestContext } from 'node:test';
 import { probeNetns } from '@kubelab/lab/netns';
 import { commitMissing } from '../installation/check-out.ts';
 import { engineUnavailable } from '../support/engine.ts';
@@ -16,9 +17,9 @@ import { shrink } from './shrink.ts';
 export const option = (name: string) => process.env[`KUBELAB_SEQUENCES_${name}`] || undefined;
 
 /** Returns the reason to skip the sequence on this machine, or false. */
-export async function unavailable({ driver, release }: Omit<Sequence, 'steps'>): Promise<string | false> {
+async function unavailable({ driver, release, steps }: Sequence): Promise<string | false> {
   if (process.platform !== 'linux') return 'the checks read /proc, which only Linux has';
-  if (findBusybox() === undefined) return 'no static busybox is installed';
+  if (steps.some((step) => step.do === 'load') && !findBusybox()) return 'no static busybox is installed';
   if (driver !== 'hollow' && process.getuid?.() !== 0) return "reading the nodes' files needs root";
 
   const probe = driver === 'netns' ? await probeNetns() : undefined;
@@ -29,7 +30,10 @@ export async function unavailable({ driver, release }: Omit<Sequence, 'steps'>):
 }
 
 /** Runs the sequence. If it fails, throws an error with a shorter sequence and the command that replays it. */
-export async function verify(sequence: Sequence, attemptsMax: number): Promise<void> {
+export async function verify(t: TestContext, sequence: Sequence, attemptsMax = 0): Promise<void> {
+  const reason = await unavailable(sequence);
+  if (reason) return t.skip(reason);
+
   assert.ok(isValid(sequence), 'the model does not allow this sequence');
   const options = {
     checkout: resolve(option('CHECKOUT') ?? ROOT),
