@@ -9,9 +9,9 @@ import type { MemberPaths } from '../core/member-command.ts';
 import { type MemberPlan, membersOf } from '../core/plan.ts';
 import { isPart, isUpstream, onlyOwnPart } from '../core/upstream.ts';
 import { takeBriefLock } from '../folder/locks.ts';
-import { endLeftovers } from '../processes/leftovers.ts';
+import { endLeftovers, hasRecordedProcess } from '../processes/leftovers.ts';
 import type { KeptProcess, KeptState } from '../processes/process-manager.ts';
-import { spawnDetached } from '../processes/spawn.ts';
+import { spawnRecorded } from '../processes/spawn.ts';
 import type { Place } from './volume-archive.ts';
 import { kubelabCommand } from '../self.ts';
 import { bundleMembers } from './bundle-members.ts';
@@ -20,6 +20,7 @@ import { askSupervisor, type SupervisorRequest } from './supervisor-protocol.ts'
 
 /** The timeout is long to allow for busy machines. If the supervisor fails, it exits, and that is noticed immediately. */
 const SUPERVISOR_START_MS = 60_000;
+const SUPERVISOR_RECORD = 'members/supervisor.json';
 const LAST_BYTES = 32 << 10;
 
 const STATES: Readonly<Record<KeptState, MemberState>> = {
@@ -63,7 +64,7 @@ export abstract class ProcessDriver implements Driver {
   }
   async discard(lab: DriverLab, member: MemberPlan): Promise<void> {
     // Skip the kill if no supervisor is running, which can happen when the lab is down.
-    if (await isSupervised(lab)) await this.kill(lab, member);
+    if (await awaitSupervisor(lab)) await this.kill(lab, member);
     const { folder } = lab;
     const log = folder.log(member.name);
     for (const path of [folder.data(member.name), folder.config(member.name), log, `${log}.1`])
@@ -120,6 +121,7 @@ export abstract class ProcessDriver implements Driver {
   }
 
   async stopAll(lab: DriverLab): Promise<void> {
+    await awaitSupervisor(lab);
     const reply = await askSupervisor(lab.folder.socket, { op: 'shutdown' });
     if (reply === undefined) return endLeftovers(lab.folder.path);
     while (await isSupervised(lab)) await delay(20);
@@ -127,7 +129,7 @@ export abstract class ProcessDriver implements Driver {
 
   /** Kills members that were left behind by a dead supervisor. They still hold their ports, and nothing would restart them. */
   async clearLeftovers(lab: DriverLab): Promise<void> {
-    if (!(await isSupervised(lab))) await endLeftovers(lab.folder.path);
+    if (!(await awaitSupervisor(lab))) await endLeftovers(lab.folder.path);
   }
 
   logCommand(lab: DriverLab, { name }: MemberPlan, follow: boolean): Promise<readonly string[]> {
@@ -198,6 +200,24 @@ async function isSupervised({ folder }: DriverLab): Promise<boolean> {
   return (await askSupervisor(folder.socket, { op: 'status' })) !== undefined;
 }
 
+/**
+ * Reports whether the lab has a supervisor. One that an interrupted command has started may not listen yet, so
+ * this waits for it. If it never does, it is killed, because nothing could stop it later.
+ */
+async function awaitSupervisor(lab: DriverLab): Promise<boolean> {
+  const { path } = lab.folder;
+  for (
+    const untilMs = performance.now() + SUPERVISOR_START_MS;
+    performance.now() < untilMs;
+    await delay(20)
+  ) {
+    if (await isSupervised(lab)) return true;
+    if (!(await hasRecordedProcess(path, SUPERVISOR_RECORD))) return false;
+  }
+  await endLeftovers(path, undefined, SUPERVISOR_RECORD);
+  return false;
+}
+
 async function ask(lab: DriverLab, request: SupervisorRequest): Promise<void> {
   const reply = await askSupervisor(lab.folder.socket, request);
   if (reply === undefined) {
@@ -214,14 +234,12 @@ async function ensureSupervisor({ folder, plan }: DriverLab): Promise<void> {
   if (await isReady()) return;
   // A second supervisor would kill the members of the first.
   await using _lock = await takeBriefLock(folder.path, 'starting-supervisor');
-  if (await isReady()) return;
+  if (await awaitSupervisor({ folder, plan })) return;
   // The user may have deleted the logs to free space.
   await mkdir(join(folder.path, 'logs'), { recursive: true, mode: 0o700 });
   const sizedAs = plan.light === true ? 'light-supervisor' : 'supervisor';
-  const child = spawnDetached(
-    kubelabCommand(['supervisor', `--name=${plan.name}`], sizedAs),
-    folder.log('supervisor'),
-  );
+  const command = kubelabCommand(['supervisor', `--name=${plan.name}`], sizedAs);
+  const child = await spawnRecorded('supervisor', command, folder, SUPERVISOR_RECORD);
   const untilMs = performance.now() + SUPERVISOR_START_MS;
   while (performance.now() < untilMs && child.exitCode === null) {
     await delay(20);

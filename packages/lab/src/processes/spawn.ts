@@ -1,9 +1,10 @@
 import { type ChildProcess, spawn as spawnChild } from 'node:child_process';
 import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs';
-import { attempt } from '@kubelab/component-base';
+import { attempt, expecting, harmless } from '@kubelab/component-base';
 import { hasCode } from '../files.ts';
 import { inEnglish } from '../run.ts';
 import { setFrozen } from './cgroups.ts';
+import { recordPids } from './leftovers.ts';
 import type { ProcessSpec, RunningProcess } from './process-manager.ts';
 
 /**
@@ -99,5 +100,31 @@ export function spawnDetached(
   const log = openSync(logFile, 'a', 0o600);
   const child = spawnChild(command, args, { detached: true, stdio: ['ignore', log, log], env: inEnglish() });
   child.unref();
+  return child;
+}
+
+/**
+ * Like `spawnDetached`, but lists the process in `file` of the lab's folder, so that later commands find it. The
+ * command runs only once it is listed, so it cannot be lost if this process is killed in between.
+ */
+export async function spawnRecorded(
+  name: string,
+  { command, args }: Pick<ProcessSpec, 'command' | 'args'>,
+  folder: { readonly path: string; log(name: string): string },
+  file: string,
+): Promise<ChildProcess> {
+  const log = openSync(folder.log(name), 'a', 0o600);
+  const words = ['-c', 'read -r go && exec "$@" </dev/null', name, command, ...args];
+  const child = spawnChild('/bin/sh', words, { detached: true, stdio: ['pipe', log, log], env: inEnglish() });
+  closeSync(log);
+  child.unref();
+  const gate = child.stdin?.on('error', harmless('the caller notices that the process has exited'));
+
+  try {
+    await recordPids(folder.path, [{ name, pid: child.pid }], file).catch(expecting('ENOSPC', 'EDQUOT'));
+    gate?.write('\n');
+  } finally {
+    gate?.end();
+  }
   return child;
 }

@@ -3,8 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { canConnect } from '../connect.ts';
 import { balancerOf, fromHost } from '../core/plan.ts';
 import type { OpenLab } from '../open.ts';
-import { endLeftovers, recordPids } from '../processes/leftovers.ts';
-import { spawnDetached } from '../processes/spawn.ts';
+import { endLeftovers } from '../processes/leftovers.ts';
+import { spawnRecorded } from '../processes/spawn.ts';
 import { kubelabCommand } from '../self.ts';
 
 /** Starts the proxy as a host process, unless it is already running on the plan's port. */
@@ -22,8 +22,7 @@ export async function startProxy({ folder, plan }: OpenLab): Promise<void> {
     `--client-certificate=${join(folder.path, 'pki/admin.crt')}`,
     `--client-key=${join(folder.path, 'pki/admin.key')}`,
   ];
-  const child = spawnDetached(kubelabCommand(words), folder.log('proxy'));
-  await recordPids(folder.path, [{ name: 'proxy', pid: child.pid }], 'proxy.json');
+  const child = await spawnRecorded('proxy', kubelabCommand(words), folder, 'proxy.json');
   for (let tries = 0; tries < 250; tries++) {
     if (await canConnect({ host: '127.0.0.1', port })) return;
     if (child.exitCode !== null) break;

@@ -8,8 +8,8 @@ import { NODE_PORTS_MARKER, type PublishedPort, publishingOf } from '../core/pub
 import type { DriverLab } from '../drivers/driver.ts';
 import { askSupervisor } from '../drivers/supervisor-protocol.ts';
 import { takeBriefLock } from '../folder/locks.ts';
-import { endLeftovers, hasRecordedProcess, recordPids } from '../processes/leftovers.ts';
-import { spawnDetached } from '../processes/spawn.ts';
+import { endLeftovers, hasRecordedProcess } from '../processes/leftovers.ts';
+import { spawnRecorded } from '../processes/spawn.ts';
 import { kubelabCommand } from '../self.ts';
 
 const RECORD = 'publisher.json';
@@ -36,8 +36,7 @@ export async function startPublisher({ folder, plan }: DriverLab): Promise<void>
   const file = publishingOf(plan) === 'all' ? 'lab.json' : join('images', NODE_PORTS_MARKER);
   const { command, args } = kubelabCommand(['publisher', `--lab-folder=${folder.path}`]);
   const words = ['-c', WHEN_NEEDED, 'kubelab-publisher', folder.path, file, command, ...args];
-  const child = spawnDetached({ command: '/bin/sh', args: words }, folder.log('publisher'));
-  await recordPids(folder.path, [{ name: 'publisher', pid: child.pid }], RECORD);
+  await spawnRecorded('publisher', { command: '/bin/sh', args: words }, folder, RECORD);
 }
 
 export async function stopPublisher({ folder }: Pick<DriverLab, 'folder'>): Promise<void> {
