@@ -139,6 +139,12 @@ function testOwnPlugin(driver: string): void {
       timeoutMs: 5000,
     });
 
+  async function installPlugin(): Promise<void> {
+    const all = await nodes();
+    const networks = all.map((node) => `${node.metadata.name},${node.spec.podCIDR},${addressOf(node)}`);
+    await apply(daemonSet(networks.join(' ')));
+  }
+
   async function assertConnected(): Promise<void> {
     const check = async () => {
       const answer = `web-2 ${await podIp('web-1')}\n`;
@@ -217,8 +223,7 @@ function testOwnPlugin(driver: string): void {
 
   test('once a CNI plugin is installed, pods reach each other, a Service and a host port', async () => {
     const all = await nodes();
-    const networks = all.map((node) => `${node.metadata.name},${node.spec.podCIDR},${addressOf(node)}`);
-    await apply(daemonSet(networks.join(' ')));
+    await installPlugin();
     await lab.kubectlOk(['wait', '--for=condition=Ready', 'nodes', '--all', '--timeout=90s']);
     await assertConnected();
     assert.match(await fromWeb1(`${addressOf(all[1])}:8081`), /^web-2 /);
@@ -267,6 +272,8 @@ function testOwnPlugin(driver: string): void {
   test("pod networking still works with the user's CNI plugin after kubelab stop and start", async () => {
     await lab.ok(['stop']);
     assert.doesNotMatch(await lab.ok(['start'], { timeoutMs: 240_000 }), /No CNI plugin/);
+    // Containers can get new addresses when they start. Unlike a real plugin, this one does not watch the Nodes.
+    if (driver === 'docker') await installPlugin();
     await assertConnected();
   });
 }
