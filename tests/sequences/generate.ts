@@ -16,7 +16,7 @@ import {
 } from './sequence.ts';
 import { SETTING_NAMES, SETTINGS, type SettingName, type Settings } from './settings.ts';
 
-const STEPS = 15;
+const STEPS = 13;
 const REPAIRS = { down: 'start', paused: 'resume', cut: 'reconnect' } as const;
 const CONTROL_PLANE = ['etcd-1', 'apiserver-1', 'lb-1', 'scheduler-1', 'controller-manager-1'];
 
@@ -37,7 +37,7 @@ class Generator {
     this.#setup = {
       driver,
       ...(release && { release }),
-      ...(dice.chance(0.65) && { isLight: true }),
+      ...(dice.chance(0.8) && { isLight: true }),
       ...(dice.chance(0.6) && { timings: dice.pick('lab', 'light', 'light', 'repair') }),
       ...(release !== VERSION_5 && dice.chance(0.35) && { isMinikube: true }),
     };

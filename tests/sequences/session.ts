@@ -67,8 +67,9 @@ export class Session {
       KUBELAB_HOME: this.lab.home,
       HOME: this.userHome,
       KUBECONFIG: this.userKubeconfig,
-      TMPDIR: join(this.userHome, 'tmp'),
       ...(interruption && {
+        // A killed command cannot remove its temporary files.
+        TMPDIR: join(this.userHome, 'tmp'),
         NODE_OPTIONS: `--require ${JSON.stringify(join(import.meta.dirname, 'interrupt.cjs'))}`,
         KUBELAB_TEST_INTERRUPTION: JSON.stringify(interruption),
       }),
