@@ -35,6 +35,7 @@ for (const runtime of ['containerd', 'docker'])
           '--etcd=1',
           '--apiservers=1',
           '--timings=kubernetes',
+          '--kubelet-arg=image-pull-progress-deadline=20s',
           '--config',
           registry.config,
         ],
@@ -44,6 +45,7 @@ for (const runtime of ['containerd', 'docker'])
       JSON.parse(await lab.ok(['cache', '--json', ...words])) as {
         path: string;
         images: { name: string; digest: string; isComplete: boolean }[];
+        skipped: { name: string; messages: string[] }[];
       };
 
     /** Creates a pod that always checks the registry, and returns its name. */
@@ -160,6 +162,13 @@ for (const runtime of ['containerd', 'docker'])
         ]);
 
       await runs('registry.example/ada/private:1', 'node-1', 'right');
+      const reason = /Skipped the image cache: the image is not public/;
+      assert.match(
+        await lab.kubectlOk(['get', 'events', '--field-selector=reason=ImageCacheSkipped']),
+        reason,
+      );
+      assert.match((await cache()).skipped[0]?.messages.join() ?? '', reason);
+
       for (const node of ['node-1', 'node-2'])
         await fails(/authoriz|denied/i, 'registry.example/ada/private:1', node);
       await fails(/authoriz|denied/i, 'registry.example/team/web:1', 'node-1', 'wrong');
@@ -234,6 +243,8 @@ for (const runtime of ['containerd', 'docker'])
 
       // The lock and the partial file of the killed process do not block the next download.
       await lab.ok(['start', 'images-1']);
+      const isBack = async () => /serving images.*serving images/s.test(await lab.ok(['logs', 'images-1']));
+      await eventually('the image server listens again', isBack, WAIT_MS, 500);
       await runs('killed:1', 'node-2');
       assert.ok((await cache()).images.find((each) => each.name.endsWith('/killed:1'))?.isComplete);
     });

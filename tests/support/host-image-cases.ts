@@ -23,6 +23,8 @@ for (const name of Object.keys(process.env)) if (/_proxy$/i.test(name)) delete p
 // The node keeps the machine's own containerd.
 const env = { PATH: `${process.argv[2]}/bin:${process.argv[2]}/sbin:${process.env.PATH}` };
 const docker = async (...words: string[]) => must('docker', await execute('docker', words, { env }));
+const SMALL = ['--driver=netns', '--nodes=1', '--etcd=1', '--apiservers=1', '--timings=kubernetes'];
+const up = (...words: string[]) => lab.ok(['up', ...SMALL, ...words], { timeoutMs: 400_000 });
 const load = (...words: string[]) => lab.ok(['load', ...words]);
 
 /** Pushes `:latest` for three platforms to the lab's registry, as a CI job would. Returns its digest. */
@@ -98,10 +100,7 @@ before(async () => {
   const places = [`--host=${process.env.DOCKER_HOST}`, `--data-root=${lab.home}/.docker`];
   // The engine exits with the sandbox.
   spawn('dockerd', [...flags, ...places], { env, stdio: 'ignore' }).unref();
-  const small = ['--driver=netns', '--nodes=1', '--etcd=1', '--apiservers=1', '--timings=kubernetes'];
-  await lab.ok(['up', ...small, ...process.argv.slice(3), '--kubelet-arg=minimum-image-ttl-duration=1s'], {
-    timeoutMs: 400_000,
-  });
+  await up(...process.argv.slice(3), '--kubelet-arg=minimum-image-ttl-duration=1s');
   await eventually(
     'the engine responds',
     async () => (await execute('docker', ['info'], { env })).code === 0,
@@ -176,4 +175,56 @@ test('the node removes a replaced image, unless a pod still runs it', async () =
   };
   await eventually('two images are removed', async () => (await left()).length <= 2, WAIT_MS, 5000);
   assert.deepEqual(await left(), [webIds[2], runningId]);
+});
+
+/** Returns the pods that have been told that the host has a different image. */
+const warnedPods = () =>
+  lab.kubectlOk([
+    'get',
+    'events',
+    '--field-selector=reason=HostImageDiffers',
+    '-o',
+    'jsonpath={.items[*].involvedObject.name}',
+  ]);
+
+test('IfNotPresent keeps the old build, but an event and why say so', async () => {
+  // The host's ID for this image is not the node's.
+  await assertRuns('web', 'IfNotPresent', '3');
+  await build('web', '4');
+  await assertRuns('web', 'IfNotPresent', '3');
+  assert.equal(
+    await eventually('a pod is warned', async () => (await warnedPods()) || undefined, WAIT_MS),
+    `pod-${podCount}`,
+  );
+  assert.match(
+    await lab.ok(['why', `pod/pod-${podCount}`]),
+    /may not run your latest build.*"kubelab load web"/s,
+  );
+
+  await load('web');
+  await assertRuns('web', 'IfNotPresent', '4');
+});
+
+test("like Docker Desktop, a new container gets the host's latest build", async () => {
+  await lab.ok(['down']);
+  await up('--like=docker-desktop');
+  for (const [version, policy] of ['Never', 'IfNotPresent', 'Never'].entries()) {
+    await build('board', `${version}`);
+    await assertRuns('board', policy, `${version}`);
+  }
+  assert.equal(await warnedPods(), '');
+});
+
+test("like minikube, the host's image does not replace one that was built on the node", async () => {
+  await lab.ok(['down']);
+  await up('--like=minikube', '--runtime=docker');
+  for (const version of ['first', 'second']) {
+    await build('cart', version);
+    await assertRuns('cart', 'Always', version, FROM_HOST);
+  }
+
+  await writeFile('web/Dockerfile', 'FROM cart\nENV VERSION=node\n');
+  await lab.ok(['docker', 'minikube', '--', 'build', '--tag', 'cart', join(lab.home, 'web')]);
+  await assertRuns('cart', 'Always', 'node', /Source: the node's existing copy/);
+  await assertRuns('cart', 'Never', 'node');
 });

@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
+import type { ImageSettings } from '@kubelab/api/image-contents';
 import { parseImageName, repositoryOf } from '@kubelab/api/image-name';
 import { entriesOf, getFromEngine, isOtherImage } from '@kubelab/lab/images';
 
@@ -12,6 +13,8 @@ const LOCAL_MS = 60_000;
 interface Inspected {
   readonly Id: string;
   readonly Architecture?: string;
+  readonly RootFS?: { readonly Layers?: readonly string[] | null };
+  readonly Config?: ImageSettings | null;
   readonly RepoTags?: readonly string[] | null;
   readonly RepoDigests?: readonly string[] | null;
   readonly Manifests?: readonly { readonly Available: boolean }[];

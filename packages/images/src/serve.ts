@@ -1,9 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { contentsOf } from '@kubelab/api/image-contents';
 import { errorMessage } from '@kubelab/component-base';
 import { type ImageStore, type ManifestEntry, normalizeImage, plainArchive } from '@kubelab/lab/images';
-import type { CacheOptions } from './cache/serve.ts';
+import type { CacheOptions, CacheServer } from './cache/serve.ts';
 import { HostImages } from './host-images.ts';
 import { openToolbox, TOOLBOX_IMAGE } from './toolbox.ts';
 
@@ -14,6 +15,7 @@ interface Copy {
   readonly source: string;
   readonly architecture?: string | undefined;
   readonly digests?: readonly string[] | undefined;
+  readonly contents?: string | undefined;
   /** The ID of the host's image over which this copy takes precedence. */
   readonly overrides?: string | undefined;
   open(): Promise<Readable>;
@@ -27,7 +29,7 @@ interface Copy {
 const TOOLBOX: Copy = { id: 'any', source: "kubelab's built-in toolbox", open: openToolbox };
 
 /**
- * Serves images to nodes. `GET /v1/images/inspect?name=` returns `{id, source, architecture, digests}`, `origin`
+ * Serves images to nodes. `GET /v1/images/inspect?name=` returns `{id, source, architecture, digests, contents}`, `origin`
  * returns `{isFromRegistry}`, and `save` returns a `docker save` archive. All return 404 for an unknown image.
  * IMG-1: only nodes (`system:node:…`) are served.
  *
@@ -37,6 +39,7 @@ const TOOLBOX: Copy = { id: 'any', source: "kubelab's built-in toolbox", open: o
  */
 export function serveImages(store: ImageStore, cache?: CacheOptions) {
   const host = new HostImages();
+  let cacheServer: Promise<CacheServer> | undefined;
   return async (identity: string, request: IncomingMessage, response: ServerResponse): Promise<void> => {
     if (!identity.startsWith('system:node:'))
       return void response.writeHead(403).end('only nodes are served\n');
@@ -47,8 +50,10 @@ export function serveImages(store: ImageStore, cache?: CacheOptions) {
       return void response.writeHead(400).end('GET with ?name= is expected\n');
     try {
       if (isForCache && cache === undefined) return void response.writeHead(404).end();
-      if (isForCache && cache !== undefined)
-        return await (await import('./cache/serve.ts')).serveCache(cache, url, response);
+      if (isForCache && cache !== undefined) {
+        cacheServer ??= import('./cache/serve.ts').then((loaded) => new loaded.CacheServer(cache));
+        return await (await cacheServer).serve(url, response);
+      }
 
       const copy = await (url.searchParams.get('scope') === 'loaded' ? loadedCopy(name) : bestCopy(name));
       if (copy === undefined) response.writeHead(404).end();
@@ -69,6 +74,7 @@ export function serveImages(store: ImageStore, cache?: CacheOptions) {
         source: "the host's container engine",
         architecture: image.Architecture,
         digests: image.RepoDigests ?? undefined,
+        contents: contentsOf(image.RootFS?.Layers, image.Config),
         open: async () => onlyImage(await host.save(name), name),
         isFromRegistry: () => host.isFromRegistry(name, image),
       };
@@ -95,6 +101,7 @@ async function respond(path: string, copy: Copy, response: ServerResponse): Prom
         source: copy.source,
         architecture: copy.architecture,
         digests: copy.digests,
+        contents: copy.contents,
       });
     case '/v1/images/origin':
       return send({ isFromRegistry: (await copy.isFromRegistry?.()) ?? false });

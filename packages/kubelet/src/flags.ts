@@ -241,6 +241,12 @@ export const kubeletFlags = {
     field: 'serializeImagePulls',
     description: 'pull one image at a time',
   },
+  'image-pull-progress-deadline': {
+    type: 'duration',
+    default: 300_000,
+    description:
+      'cancel a pull by Docker or the image cache that receives nothing for this long; doubled for each retry; 0 means a day',
+  },
   'image-credential-provider-config': {
     type: 'string',
     description:
@@ -266,6 +272,13 @@ export const kubeletFlags = {
   'images-ca-file': { type: 'string', description: 'the CA that verifies the image server' },
   'images-client-cert': { type: 'string', description: 'the client certificate for the image server' },
   'images-client-key': { type: 'string', description: 'the private key of --images-client-cert' },
+  'host-images': {
+    type: 'string',
+    default: 'registry',
+    description:
+      "how the host's images are used: registry (as the pull policy says), shared (by every new container) " +
+      'or fallback (never in place of an image that was built on or loaded into the node)',
+  },
   'images-dir': {
     type: 'string',
     description: 'a folder of image archives, each named <image with _ for / and :>.tar',

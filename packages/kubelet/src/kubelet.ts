@@ -5,6 +5,8 @@ import type { PodWorkerRegistry } from './core/pod-worker-registry.ts';
 import type { NodeObject } from './core/types.ts';
 import { createContext } from './create-context.ts';
 import { CredentialProviders } from './images/credential-providers.ts';
+import { choiceOf } from './flags.ts';
+import { HOST_IMAGES } from './images/image-fetcher.ts';
 import { ImageManager } from './images/image-manager.ts';
 import { reportPulls } from './images/pull-queue.ts';
 import { pullRecords } from './images/pull-records.ts';
@@ -65,6 +67,7 @@ export function createKubelet(options: KubeletOptions): Kubelet {
     objects,
     sources: context.imageSources,
     records: pullRecords(context),
+    hostImages: choiceOf(flags, 'host-images', HOST_IMAGES),
     credentialFolders: runtime.isHollow ? [] : [...new Set([flags['root-dir'], flags['plugin-dir']])],
     credentialProviders:
       providerFile === undefined

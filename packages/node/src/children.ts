@@ -204,6 +204,8 @@ export function dockerdCommand(
     'exec-opt': 'native.cgroupdriver=cgroupfs',
     // As in kind, a RuntimeClass can select this handler.
     'add-runtime': 'test-handler=runc',
+    // All pulls share these slots, so with the default of 3, a cached image would wait for a slow download.
+    'max-concurrent-downloads': 500,
     'log-level': 'warn',
     // The kubelet limits the logs of pods. This limits those of containers that the user starts.
     'log-opt': 'max-size=10m',

@@ -67,13 +67,16 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     const settings = await readEngineSettings(flags['config-dir']);
     const networks = [flags['cluster-cidr'], flags['service-cluster-ip-range']];
     const engine = { ...settings, env: engineEnvironment(settings, env, networks) };
+    // The user's own flags come later, and take precedence.
+    const ofPreset = settings.hostImages === undefined ? [] : [`host-images=${settings.hostImages}`];
+    const kubeletFlags = { ...flags, 'kubelet-arg': [...ofPreset, ...flags['kubelet-arg']] };
     await writeDaemonConfig(engine);
     await placeMounts(engine.mounts ?? []);
     if (flags['addon-pods'].length > 0)
       await (await import('./addon-programs.ts')).writeAddonPrograms(flags, own);
     if (flags.init === 'systemd') {
       const { setUpSystemd } = await import('./systemd/setup.ts');
-      await setUpSystemd(flags, kubeletSettings(flags, own, cgroups.missing), engine, {
+      await setUpSystemd(kubeletFlags, kubeletSettings(flags, own, cgroups.missing), engine, {
         cgroups,
         snapshotter,
       });
@@ -82,7 +85,7 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     // 2. Start the kubelet, which registers the Node. On the first start, the kubelet also provides the pod CIDR.
     // The kubelet imports images with ctr, which does not read containerd's configuration.
     keep({
-      ...kubeletCommand(flags, own, cgroups.missing),
+      ...kubeletCommand(kubeletFlags, own, cgroups.missing),
       env: snapshotter && { CONTAINERD_SNAPSHOTTER: snapshotter },
     });
     const podCidr = await waitForFile(podCidrFile(flags), clock, signal);

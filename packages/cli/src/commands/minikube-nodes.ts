@@ -12,7 +12,7 @@ import type { Handlers, Input } from '../minikube/core/handlers.ts';
 import { serveRelay, shellLines, startRelay } from '../minikube/docker-env.ts';
 import { startProfile } from '../minikube/lifecycle.ts';
 import { nodeOf, openProfile, openRunning, profileFlag } from '../minikube/profiles.ts';
-import { tell, terminalReporter } from '../terminal.ts';
+import { tell, terminalReporter, warn } from '../terminal.ts';
 import { docker } from './docker.ts';
 import { load } from './load.ts';
 import { logs } from './logs.ts';
@@ -69,6 +69,10 @@ export const NODE_HANDLERS: Handlers<Names | `node ${'add' | 'list' | 'start' | 
     const env = { ...process.env };
     const lab = await openRunning(profile);
     if (flags.serve === true) return serveRelay(lab);
+    if (membersOf(lab.plan, 'node').length > 1)
+      warn(
+        `Only the node ${nodeOf(lab).name} gets the images that you build. For all nodes, use "minikube image build".`,
+      );
 
     process.stdout.write(shellLines(toNodeEngine(env, await startRelay(lab), profile), flags.shell));
     if (flags.shell !== 'none')

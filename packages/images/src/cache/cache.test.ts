@@ -9,10 +9,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { attempt } from '@kubelab/component-base';
-import { ImageCache } from '@kubelab/lab/images';
-import { endpointsOf } from './endpoints.ts';
+import { eventually } from '@kubelab/component-base/testing';
+import { type Blob, ImageCache } from '@kubelab/lab/images';
+import { endpointsOf, openRepository, proxyFor } from './endpoints.ts';
 import { RegistryClient } from './registry-client.ts';
-import { serveCache } from './serve.ts';
+import { CacheServer } from './serve.ts';
 
 const digestOf = (bytes: Buffer) => `sha256:${hash('sha256', bytes)}`;
 const LAYER_BYTES = 100_000;
@@ -29,7 +30,14 @@ async function setUp(t: TestContext, folder?: string) {
   const cacheDir = folder ?? (await mkdtemp(join(tmpdir(), 'kubelab-cache-')));
   if (folder === undefined) t.after(() => rm(cacheDir, { recursive: true }));
   const files = new Map<string, Buffer>();
-  const registry = { status: 200, bytesPerRequest: Number.POSITIVE_INFINITY, stalls: false, sent: 0 };
+  const registry = {
+    status: 200,
+    tokenStatus: 200,
+    filterStatus: 0,
+    bytesPerRequest: Number.POSITIVE_INFINITY,
+    stalls: false,
+    sent: 0,
+  };
 
   const storage = await listen(t, ({ url = '', headers }, response) => {
     assert.equal(headers.authorization, undefined); // IMG-4
@@ -44,7 +52,8 @@ async function setUp(t: TestContext, folder?: string) {
   const endpoint: string = await listen(t, ({ url = '', headers, method }, response) => {
     const file = files.get(url.replace(/.*\//, ''));
     const challenge = { 'www-authenticate': `Bearer realm="${endpoint}/token",service="s"` };
-    if (url.startsWith('/token?')) response.end('{"token":"t"}');
+    if (registry.filterStatus > 0) response.writeHead(registry.filterStatus).end('<html>Blocked</html>');
+    else if (url.startsWith('/token?')) response.writeHead(registry.tokenStatus).end('{"token":"t"}');
     else if (headers.authorization !== 'Bearer t') response.writeHead(401, challenge).end();
     else if (registry.status !== 200 || file === undefined)
       response.writeHead(file ? registry.status : 404).end();
@@ -52,15 +61,10 @@ async function setUp(t: TestContext, folder?: string) {
     else response.writeHead(307, { location: `${storage}/${url.replace(/.*\//, '')}` }).end();
   });
 
-  const connect = async () => ({
-    clients: [
-      new RegistryClient(endpoint, 'library/web', { agents: {}, silenceMs: registry.stalls ? 1000 : 30_000 }),
-    ],
-    [Symbol.dispose]: () => undefined,
-  });
+  const connect = async () => [new RegistryClient(endpoint, 'library/web', { agentFor: () => undefined })];
+  const cacheServer = new CacheServer({ cacheDir, configDir: cacheDir, connect });
   const server = await listen(t, ({ url = '' }, response) => {
-    const options = { cacheDir, configDir: cacheDir, connect };
-    serveCache(options, new URL(url, 'http://cache'), response).catch(() => response.destroy());
+    cacheServer.serve(new URL(url, 'http://cache'), response).catch(() => response.destroy());
   });
 
   const add = (value: object) => {
@@ -75,24 +79,60 @@ async function setUp(t: TestContext, folder?: string) {
         platform: { os: 'linux', architecture: 'arm64' },
       },
       { ...add({ config: add({ tag }), layers }), platform: { os: 'linux', architecture: 'amd64' } },
+      {
+        ...add({ config: add({}), layers: [add({ attests: tag })] }),
+        platform: { os: 'unknown', architecture: 'unknown' },
+      },
     ];
     const { digest } = add({ manifests });
     files.set(tag, files.get(digest) as Buffer);
-    return { digest, layers };
+    return { digest, layers, manifests: manifests.map((each) => each.digest) };
   };
-  const get = (route: string, query: Record<string, string>) =>
+  const get = (route: string, query: Record<string, string>, signal: AbortSignal | null = null) =>
     fetch(
       `${server}/v1/cache/${route}?${new URLSearchParams({ architecture: 'amd64', ...query }).toString()}`,
+      { signal },
     );
   const resolve = async (name: string) => {
     const response = await get('resolve', { name });
-    return response.status === 404 ? undefined : ((await response.json()) as Record<string, string>);
+    const {
+      skippedMirrors: _,
+      cachedManifest: __,
+      ...answer
+    } = (await response.json()) as Record<string, string>;
+    return response.status === 404 ? undefined : answer;
   };
+  /** Downloads a whole image, as a kubelet of 0.6.0 does. */
   const download = async (name: string, digest: string, architecture = 'amd64') => {
-    const lines = (await (await get('download', { name, digest, architecture })).text()).trim().split('\n');
+    const query = { name, digest, architecture, ...(registry.stalls && { silenceMs: '1000' }) };
+    const lines = (await (await get('download', query)).text()).trim().split('\n');
     return JSON.parse(lines.at(-1) ?? '') as { isDone?: true; error?: string; isStalled?: boolean };
   };
-  return { cache: new ImageCache(cacheDir), files, registry, publish, get, resolve, download };
+  /** Begins a download in which the caller plays the runtime. */
+  const begin = async (name: string, digest: string, mode = 'online') => {
+    const closing = new AbortController();
+    const { body } = await get('download', { name, digest, mode }, closing.signal);
+    const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
+    let text = '';
+    const first = async (key: string): Promise<string> => {
+      const found = new RegExp(`"${key}":"([^"]*)"`).exec(text)?.[1];
+      if (found === undefined) text += (await reader?.read())?.value ?? assert.fail(`no ${key} in ${text}`);
+      return found ?? first(key);
+    };
+    const id = await first('id');
+    const read = (kind: string, each = '') => get(kind, { digest: each, id });
+    /** Reads a manifest and everything that it lists. */
+    const pull = async (manifest?: string) => {
+      const { config, layers } = (await (await read('manifests', manifest)).json()) as {
+        config: Blob;
+        layers: Blob[];
+      };
+      for (const blob of [config, ...layers])
+        assert.equal(digestOf(Buffer.from(await (await read('blobs', blob.digest)).bytes())), blob.digest);
+    };
+    return { read, pull, error: () => first('error'), [Symbol.dispose]: () => closing.abort() };
+  };
+  return { cache: new ImageCache(cacheDir), files, registry, publish, get, resolve, download, begin };
 }
 
 test('IMG-4: concurrent requests download an image once, and only for their architecture', async (t) => {
@@ -131,6 +171,83 @@ test('IMG-3: an old version is offered during an outage, but not after the image
   assert.equal(await resolve('web:1'), undefined);
   registry.status = 503;
   assert.equal((await resolve('web:1'))?.cached, undefined);
+
+  // The files were kept.
+  registry.status = 200;
+  assert.deepEqual(await resolve('web:1'), { digest, cached: old });
+});
+
+test('a rejection by a token server or a web filter leaves the image available offline', async (t) => {
+  const { registry, publish, resolve, download } = await setUp(t);
+  const { digest } = publish('1');
+  await download('web:1', digest);
+
+  for (const rejection of [{ tokenStatus: 401 }, { tokenStatus: 403 }, { filterStatus: 403 }]) {
+    Object.assign(registry, { filterStatus: 0 }, rejection);
+    assert.equal(await resolve('web:1'), undefined);
+    registry.filterStatus = 502;
+    assert.equal((await resolve('web:1'))?.cached, digest);
+  }
+});
+
+test('whatever a runtime asks for is downloaded once, and is there offline', async (t) => {
+  const { registry, publish, resolve, begin } = await setUp(t);
+  const { digest, manifests } = publish('1');
+  const [foreign, native, attestation] = manifests;
+  {
+    using download = await begin('web:1', digest);
+    await download.pull(attestation);
+    assert.equal((await resolve('web:1'))?.cached, undefined, 'an attestation alone is not an image');
+    await download.pull(native);
+    assert.equal((await download.read('manifests', publish('2').digest)).status, 404);
+  }
+
+  Object.assign(registry, { filterStatus: 502, sent: 0 });
+  assert.equal((await resolve('web:1'))?.cached, digest);
+  using offline = await begin('web:1', digest, 'offline');
+  for (const manifest of [native, attestation]) await offline.pull(manifest);
+  offline.read('manifests', foreign).catch(() => undefined);
+  assert.match(await offline.error(), /is not in the cache/);
+});
+
+test('the parts that a runtime already had are downloaded after its pull', async (t) => {
+  const { publish, resolve, begin } = await setUp(t);
+  const { digest } = publish('1');
+  (await begin('web:1', digest))[Symbol.dispose]();
+  await eventually('the image is complete', async () => (await resolve('web:1'))?.cached === digest, 10_000);
+});
+
+test('IMG-2: a layer is passed on while it arrives, but is never completed if it is wrong', async (t) => {
+  const { files, registry, publish, begin } = await setUp(t);
+  const { digest, manifests, layers } = publish('1');
+  const layer = layers[0]?.digest ?? '';
+  files.set(layer, randomBytes(LAYER_BYTES));
+  registry.bytesPerRequest = 20_000;
+
+  const download = await begin('web:1', digest);
+  await download.read('manifests', manifests[1]);
+  const reader = (await download.read('blobs', layer)).body?.getReader();
+  let bytes = 0;
+  const count = async () => {
+    for (let part = await reader?.read(); part?.value; part = await reader?.read())
+      bytes += part.value.length;
+  };
+  const ended = assert.rejects(count());
+  assert.match(await download.error(), /does not match its digest/);
+  download[Symbol.dispose]();
+  await ended;
+  assert.ok(bytes > 0 && bytes < LAYER_BYTES, `${bytes} bytes`);
+});
+
+test('the latest pull of an image decides what is listed as skipped', async (t) => {
+  const { cache, get } = await setUp(t);
+  const listed = async () => (await cache.skips()).map(({ name, messages }) => `${name} ${messages.join()}`);
+  await writeFile(join(cache.path, 'skipped'), 'junk');
+  await Promise.all(['a', 'b'].map((name) => get('report', { name, skipped: 'why' })));
+  await get('report', { name: 'a' });
+  assert.deepEqual(await listed(), ['docker.io/library/b:latest why']);
+  await cache.shrinkTo(0);
+  assert.deepEqual(await listed(), []);
 });
 
 test('a pinned digest stays the same, whatever the registry claims', async (t) => {
@@ -261,7 +378,51 @@ test('registries whose names or settings are specific to a lab are not cached', 
     'host.docker.internal:5000',
     'plain.example',
   ])
-    assert.deepEqual(endpointsOf(registry, settings), [], registry);
-  assert.deepEqual(endpointsOf('quay.io', { hostMirrors: { _default: ['http://mirror'] } }), []);
-  assert.deepEqual(endpointsOf('quay.io', { hostsDir: '/etc/containerd/certs.d' }), []);
+    assert.throws(() => endpointsOf(registry, settings), /in each lab|insecure/, registry);
+  for (const own of [
+    { hostMirrors: { _default: ['http://mirror'] } },
+    { hostsDir: '/etc/containerd/certs.d' },
+  ])
+    assert.throws(() => endpointsOf('quay.io', own), /its own containerd settings/);
+});
+
+test('IMG-5: the cache does not connect to loopback, however the address is written', async (t) => {
+  const { cache } = await setUp(t);
+  let requests = 0;
+  const { port } = new URL(await listen(t, (_, response) => response.end(String(++requests))));
+  const hosts = ['localhost', '127.0.0.1', '127.1', '0.0.0.0', '[::1]', '[::]', '[::ffff:127.0.0.1]'];
+  const registryMirrors = hosts.map((host) => `http://${host}:${port}`);
+  // A proxy in the settings keeps the test from inheriting one.
+  const env = { HTTP_PROXY: 'http://proxy.invalid', NO_PROXY: '*' };
+  await writeFile(join(cache.path, 'node.json'), JSON.stringify({ registryMirrors, env }));
+
+  const clients = await openRepository(cache.path, { registry: 'docker.io', path: 'a/b' });
+  for (const client of clients.slice(0, hosts.length))
+    await assert.rejects(client.resolve('1', { silenceMs: 5000 }), /is a loopback address/, client.endpoint);
+  assert.equal(requests, 0);
+});
+
+test('NO_PROXY means what it means to a program in Go', () => {
+  for (const [NO_PROXY, url, isDirect] of [
+    ['corp.example', 'https://mirror.corp.example', true],
+    ['CORP.example', 'https://corp.example', true],
+    ['corp.example', 'https://notcorp.example', false],
+    ['.corp.example', 'https://corp.example', false],
+    ['*.corp.example', 'https://a.corp.example', true],
+    ['corp.example:443', 'https://corp.example', true],
+    ['corp.example:5000', 'https://corp.example', false],
+    ['a,192.0.2.0/24', 'https://192.0.2.7:5000', true],
+    ['2001:db8::1', 'https://[2001:db8::1]', true],
+    ['', 'https://corp.example', false],
+    ['*', 'https://corp.example', true],
+  ] as const)
+    assert.equal(
+      proxyFor(new URL(url), { HTTPS_PROXY: 'p:1', NO_PROXY }),
+      isDirect ? '' : 'http://p:1',
+      `${NO_PROXY} ${url}`,
+    );
+  assert.throws(
+    () => proxyFor(new URL('https://a.example'), { HTTPS_PROXY: 'socks5://p:1' }),
+    /only supports/,
+  );
 });

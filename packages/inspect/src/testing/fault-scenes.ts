@@ -175,6 +175,18 @@ export const FAULT_SCENES: Record<string, Scene> = {
     waiting('ErrImagePull', 'not found'),
     listing('nginx:latest'),
   ),
+  'an image that was built on the node, with Always': nginx(
+    waiting('ErrImagePull', 'pull access denied for nginx, repository does not exist or may require a login'),
+    listing('nginx:latest'),
+  ),
+  'a rate limit after a mirror was skipped': nginx(
+    waiting('ErrImagePull', 'toomanyrequests'),
+    event('a-0', 'RegistryMirrorSkipped', 'Skipped the mirror https://m.test: m.test responded with 500'),
+  ),
+  'a container that cannot start, while the host has another image': nginx(
+    waiting('RunContainerError', 'exec: "serve": executable file not found in $PATH'),
+    event('a-0', 'HostImageDiffers', 'The host has a different image "nginx"'),
+  ),
   'a long download after a failed mount': nginx(
     waiting('ContainerCreating'),
     event('a-0', 'FailedMount', 'secret "s" not found', { lastTimestamp: ago(600) }),

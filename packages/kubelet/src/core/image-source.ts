@@ -16,6 +16,8 @@ export interface ImageCopy {
   readonly architecture?: string;
   /** The names under which the copy was pulled or pushed, such as `nginx@sha256:…`. */
   readonly digests?: readonly string[];
+  /** The result of `contentsOf`, for an image in the host's engine. */
+  readonly contents?: string;
 }
 
 /** Provides images as `docker save` archives. */
@@ -35,21 +37,36 @@ export interface CacheAnswer {
   readonly digest?: string;
   /** The digest of a version that the cache has. If it has the current version, this equals `digest`. */
   readonly cached?: string | undefined;
-  /** Why the registry could not be asked. */
+  /** The manifest for this node's platform, if the cached version is an index. */
+  readonly cachedManifest?: string | undefined;
+  /** Why the cache cannot download the image. */
   readonly problem?: string;
+  /** A sentence for each mirror that has failed. */
+  readonly skippedMirrors?: readonly string[] | undefined;
 }
 
-/** The machine's cache of public images. `cache/serve.ts` in the images package describes the requests. */
-export interface ImageCache {
-  /** Returns undefined if the cache does not serve the image, for example because it is private. */
-  resolve(image: string): Promise<CacheAnswer | undefined>;
-  /** Resolves when the cache has an undamaged copy of this version. */
-  download(image: string, digest: string, onProgress: OnPullProgress): Promise<void>;
+export interface DownloadOptions {
+  /** If true, the cache only serves the files that it already has. */
+  readonly isOffline: boolean;
+  /** How long the registry may send nothing. */
+  readonly silenceMs: number;
+  readonly onProgress: OnPullProgress;
+}
+
+/** One version of an image, whose files the cache downloads when they are opened. Dispose of it after the pull. */
+export interface CacheDownload extends Disposable {
+  /** Aborted with the error if the download fails. */
+  readonly failure: AbortSignal;
   open(
     kind: string,
     digest: string,
   ): Promise<{ code: number; headers: Record<string, string | string[] | undefined>; body: Readable }>;
 }
 
-/** The registry has stopped sending data to the cache. */
-export class StalledDownload extends Error {}
+/** The machine's cache of public images. `cache/serve.ts` in the images package describes the requests. */
+export interface ImageCache {
+  resolve(image: string): Promise<CacheAnswer>;
+  download(image: string, digest: string, options: DownloadOptions): Promise<CacheDownload>;
+  /** Records what a pull has skipped, for `kubelab cache`. */
+  report?(image: string, skipped: readonly string[]): Promise<void>;
+}

@@ -71,7 +71,10 @@ export interface Runtime {
     image: string,
     credentials: RegistryCredentials | undefined,
     onProgress?: OnPullProgress,
+    limits?: PullLimits,
   ): Promise<void>;
+  /** Returns the result of `contentsOf` for an image. */
+  imageContents?(image: string): Promise<string | undefined>;
   /** Returns undefined if the runtime can only do what CRI defines. */
   imageTags?(): Promise<ImageTags | undefined>;
   /** Loads a `docker save` archive that contains the image with the name `image`. */
@@ -384,6 +387,16 @@ export interface LogSinks {
 }
 
 export type OnPullProgress = (sizes: { readonly bytes?: number; readonly totalBytes?: number }) => void;
+
+/** Only Docker needs these. A CRI runtime reports no progress, and does not keep retrying a registry that is gone. */
+export interface PullLimits {
+  /** How long the pull may make no progress. */
+  readonly silenceMs: number;
+  readonly signal?: AbortSignal;
+}
+
+/** The same limit as in containerd 1.7 and later. */
+export const PULL_SILENCE_MS = 5 * 60_000;
 
 /** Adds and removes single names of an image. */
 export interface ImageTags {

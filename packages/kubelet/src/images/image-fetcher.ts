@@ -5,16 +5,22 @@ import type { KubeletContext } from '../context.ts';
 import type { PullSecret } from '../core/credentials.ts';
 import { registryOf } from '../core/image-names.ts';
 import type { CacheAnswer, ImageCopy, ImageScope, ImageSource } from '../core/image-source.ts';
-import { ARCH, type ImageInfo, type OnPullProgress } from '../core/runtime.ts';
-import { type CachedPull, CachedPulls } from './cached-pull.ts';
+import { ARCH, type ImageInfo, type OnPullProgress, PULL_SILENCE_MS } from '../core/runtime.ts';
+import type { KubeletFlags } from '../flags.ts';
+import { type CachedPull, CachedPulls, type Skip } from './cached-pull.ts';
 import { ANY_ID } from './image-sources.ts';
 import type { PullQueue } from './pull-queue.ts';
 import type { PullRecords } from './pull-records.ts';
+
+/** The values of `--host-images`. */
+export const HOST_IMAGES = ['registry', 'shared', 'fallback'] as const;
 
 export interface ImageFetcherOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
   readonly sources: readonly ImageSource[];
   /** Undefined if every pod may use every image that is on the node. */
   readonly records?: PullRecords | undefined;
+  readonly hostImages?: (typeof HOST_IMAGES)[number];
+  readonly flags: Partial<Pick<KubeletFlags, 'image-pull-progress-deadline'>>;
 }
 
 export interface WantedImage {
@@ -23,6 +29,7 @@ export interface WantedImage {
   readonly secrets: Promise<PullSecret[]>;
   /** Called when a download has reached the front of the queue. */
   readonly onStart?: () => void;
+  readonly onSkip?: (skip: Skip) => void;
 }
 
 interface UsableImage extends WantedImage {
@@ -39,6 +46,7 @@ export interface Offer extends ImageCopy {
 
 /** After a registry has timed out, images that have a fallback do not wait for it again for this long. */
 const UNREACHABLE_MS = 5 * 60_000;
+const SILENCE_MS_MAX = 24 * 3_600_000;
 
 /** Chooses between the image sources, the image cache and the registry, and puts the image into the container runtime. */
 export class ImageFetcher {
@@ -52,6 +60,8 @@ export class ImageFetcher {
     { readonly sourceId: string; readonly id: string; readonly isPulled?: true }
   >();
   readonly #unreachableUntilMs = new Map<string, number>();
+  /** For each image, how many pulls have stalled since the last successful one. */
+  readonly #stalls = new Map<string, number>();
   readonly #queue: PullQueue;
   readonly #cache: CachedPulls | undefined;
 
@@ -77,8 +87,25 @@ export class ImageFetcher {
     return undefined;
   }
 
-  /** Reports whether the runtime's image is at least as new as the offered one. */
-  isCurrent(image: string, present: ImageInfo, { id }: Offer): boolean {
+  /** Reports whether the runtime's image is to be kept, although a source offers one. */
+  async isKept(image: string, present: ImageInfo, offer: Offer): Promise<boolean> {
+    if (this.isCurrent(image, present, offer)) return true;
+    const { hostImages, records } = this.#options;
+    if (hostImages !== 'fallback') return false;
+    return (await records?.isPreloaded(present.id)) ?? this.#fetched.get(image)?.id !== present.id;
+  }
+
+  /** Reports whether the host's engine has another image of this name, which the node has not seen yet. */
+  async differsFromHost(image: string, present: ImageInfo): Promise<boolean> {
+    const [source] = this.#options.sources;
+    const copy = source && (await lookUp(source, image));
+    if (copy?.contents === undefined || isForeign(copy) || this.isCurrent(image, present, copy)) return false;
+    const own = await this.#options.runtime.imageContents?.(present.id);
+    return own !== undefined && own !== copy.contents;
+  }
+
+  /** Reports whether the runtime's image is at least as new as the source's. */
+  isCurrent(image: string, present: ImageInfo, { id }: ImageCopy): boolean {
     const fetched = this.#fetched.get(image);
     return id === ANY_ID || id === present.id || (fetched?.sourceId === id && fetched.id === present.id);
   }
@@ -95,7 +122,8 @@ export class ImageFetcher {
     // Do not go back to the source's copy if an earlier pull brought a newer image.
     const keepOrLoad = async () => {
       const present = await this.#options.runtime.imageStatus(image);
-      const isKept = offer && present && this.isCurrent(image, present, offer) && (await mayUse(present));
+      const isKept =
+        offer && present && (await this.isKept(image, present, offer)) && (await mayUse(present));
       return isKept ? "the node's existing copy" : load();
     };
 
@@ -176,9 +204,32 @@ export class ImageFetcher {
     return isRecent ? `${registry} timed out in the last ${UNREACHABLE_MS / 60_000} minutes` : undefined;
   }
 
-  /** Pulls the image, through the cache if there is an `answer`. */
+  /** Pulls the image. After a stall, the next attempt waits twice as long, and every other one avoids the cache. */
   async #pull(wanted: UsableImage, answer: CacheAnswer | undefined): Promise<string> {
-    const { image, onStart, mayUse } = wanted;
+    const { image } = wanted;
+    const stalls = this.#stalls.get(image) ?? 0;
+    const deadlineMs = this.#options.flags['image-pull-progress-deadline'] ?? PULL_SILENCE_MS;
+    const silenceMs = Math.min(deadlineMs * 2 ** stalls || SILENCE_MS_MAX, SILENCE_MS_MAX);
+    const { digest, ...rest } = answer ?? {};
+    const avoidsCache = stalls % 2 === 1 && digest !== undefined && digest !== answer?.cached;
+
+    try {
+      const source = await this.#pullOnce(
+        wanted,
+        avoidsCache ? { ...rest, problem: 'the previous attempt stalled' } : answer,
+        silenceMs,
+      );
+      this.#stalls.delete(image);
+      return source;
+    } catch (error) {
+      if (classifyPullError(image, errorMessage(error)) === 'stalled') this.#stalls.set(image, stalls + 1);
+      throw error;
+    }
+  }
+
+  /** Pulls the image, through the cache if there is an `answer`. */
+  async #pullOnce(wanted: UsableImage, answer: CacheAnswer | undefined, silenceMs: number): Promise<string> {
+    const { image, onStart, onSkip = () => undefined, mayUse } = wanted;
     const enqueue: CachedPull['enqueue'] = (isDownload, work) => {
       if (!isDownload) return this.#queue.copy(() => work(() => undefined));
       return this.#queue.download(image, (onProgress) => {
@@ -186,7 +237,7 @@ export class ImageFetcher {
         return work(onProgress);
       });
     };
-    const pullDirectly = (onProgress: OnPullProgress) => this.#pullDirectly(wanted, onProgress);
+    const pullDirectly = (onProgress: OnPullProgress) => this.#pullDirectly(wanted, onProgress, silenceMs);
     if (answer === undefined || this.#cache === undefined) return enqueue(true, pullDirectly);
 
     const present = await this.#options.runtime.imageStatus(image);
@@ -196,6 +247,8 @@ export class ImageFetcher {
       answer,
       isOnNode: hasDigest(present, answer),
       skipReason: isStillUnreachable ? this.#recentTimeout(image) : undefined,
+      silenceMs,
+      onSkip,
       canKeep: async () => present !== undefined && (await mayUse(present)),
       enqueue,
       pullDirectly,
@@ -203,12 +256,16 @@ export class ImageFetcher {
   }
 
   /** Pulls the image, trying each matching image pull secret until one works. If none matches, pulls anonymously. */
-  async #pullDirectly({ image, secrets }: WantedImage, onProgress: OnPullProgress): Promise<string> {
+  async #pullDirectly(
+    { image, secrets }: WantedImage,
+    onProgress: OnPullProgress,
+    silenceMs: number,
+  ): Promise<string> {
     const { clock, runtime, records } = this.#options;
     const [first, ...others] = await secrets;
     const problems: string[] = [];
     for (const secret of [first, ...others]) {
-      const pull = () => runtime.pullImage(image, secret?.credentials, onProgress);
+      const pull = () => runtime.pullImage(image, secret?.credentials, onProgress, { silenceMs });
       try {
         await (records?.record(image, secret, pull) ?? pull());
         this.#unreachableUntilMs.delete(registryOf(image));

@@ -9,6 +9,7 @@ import type { ContainerSpec, PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { hollowPull } from '../runtime/hollow/hollow-run.ts';
+import type { Skip } from './cached-pull.ts';
 import type { CredentialProviders } from './credential-providers.ts';
 import { ImageFetcher, type ImageFetcherOptions, type Offer, type WantedImage } from './image-fetcher.ts';
 import { nodeCredentials } from './node-credentials.ts';
@@ -28,7 +29,7 @@ export class ImageError extends Error {
 
 export interface ImageManagerOptions extends ImageFetcherOptions, Pick<KubeletContext, 'event'> {
   readonly objects: ObjectStore;
-  readonly flags: Pick<KubeletFlags, 'serialize-image-pulls'>;
+  readonly flags: Pick<KubeletFlags, 'serialize-image-pulls'> & ImageFetcherOptions['flags'];
   /** The folders that may hold the node's own registry credentials. */
   readonly credentialFolders?: readonly string[];
   readonly credentialProviders?: CredentialProviders | undefined;
@@ -86,14 +87,15 @@ export class ImageManager {
     const request = { pod, image, policy, event, secrets, key: `${pod.metadata.uid}/${image}` };
     const simulated = runtime.isHollow ? hollowPull(pod, container.name, this.#options.clock) : undefined;
     if (simulated !== undefined && policy !== 'Never') return this.#fetch(request, undefined, simulated);
-    // Pods that start together share one request to the runtime.
-    const known = await this.#once(`status ${image}`, () => runtime.imageStatus(image));
+    if (this.#options.hostImages === 'shared' && policy !== 'Always') await this.#takeFromHost(request);
+    const known = await this.#status(image);
     const alreadyPresent = `Container image "${image}" already present on machine and can be accessed by the pod`;
     // An image that the pod may not use is treated as missing, so the pod has to pull it with its own credentials.
     const isUsable = known !== undefined && policy !== 'Always' && (await this.#mayUse(request, known));
     const present = isUsable ? known : policy === 'Never' ? await this.#takeLoaded(request) : undefined;
     if (present !== undefined) {
       event('Normal', 'Pulled', alreadyPresent);
+      this.#compareWithHost(request, present);
       return present;
     }
     if (policy === 'Never') {
@@ -102,13 +104,53 @@ export class ImageManager {
       throw new ImageError('ErrImageNeverPull', message);
     }
     const offer = policy === 'Always' && known ? await this.#offer(request) : undefined;
-    const isCurrent =
-      known && offer?.isRegistryFirst === false && this.#fetcher.isCurrent(image, known, offer);
-    if (isCurrent && (await this.#mayUse(request, known))) {
-      event('Normal', 'Pulled', `${alreadyPresent}. Source: ${offer.source}.`);
+    const isKept =
+      known && offer?.isRegistryFirst === false && (await this.#fetcher.isKept(image, known, offer));
+    if (isKept && (await this.#mayUse(request, known))) {
+      const isCurrent = this.#fetcher.isCurrent(image, known, offer);
+      event(
+        'Normal',
+        'Pulled',
+        `${alreadyPresent}. Source: ${isCurrent ? offer.source : "the node's existing copy"}.`,
+      );
+      if (!isCurrent) this.#compareWithHost(request, known);
       return known;
     }
     return this.#fetch(request, offer);
+  }
+
+  /** Pods that start together share one request to the runtime. */
+  #status(image: string): Promise<ImageInfo | undefined> {
+    return this.#once(`status ${image}`, () => this.#options.runtime.imageStatus(image));
+  }
+
+  /** Gives the node the host's current image, as if both used one engine. Like a load, this is not a pull. */
+  async #takeFromHost(request: ImageRequest): Promise<void> {
+    const { image } = request;
+    const offer = await this.#offer(request);
+    if (offer === undefined || offer.isRegistryFirst) return;
+
+    await this.#once(`host ${image} ${offer.id}`, async () => {
+      const known = await this.#options.runtime.imageStatus(image);
+      if (known === undefined || !this.#fetcher.isCurrent(image, known, offer))
+        await this.#fetcher.load(image, 'all');
+    });
+  }
+
+  /** Records an event if the host has another image under the pod's tag. The container does not wait for that. */
+  #compareWithHost({ image, policy, event }: ImageRequest, present: ImageInfo): void {
+    const { hostImages, log } = this.#options;
+    if (image.includes('@')) return;
+
+    // A node's own build is what the user of minikube expects, so it is no reason for a warning.
+    const isExpected = hostImages === 'fallback';
+    const message =
+      `The host has a different image "${image}", but the container uses the node's copy (pull policy ${policy}). ` +
+      `To use the host's, run "${isExpected ? 'minikube image' : 'kubelab'} load ${image}" and recreate the pod`;
+    this.#once(`compare ${image} ${present.id}`, () => this.#fetcher.differsFromHost(image, present)).then(
+      (differs) => differs && event(isExpected ? 'Normal' : 'Warning', 'HostImageDiffers', message),
+      (err: unknown) => log.debug("could not compare an image with the host's", { image, err }),
+    );
   }
 
   #offer(request: ImageRequest): Promise<Offer | undefined> {
@@ -158,9 +200,14 @@ export class ImageManager {
       await simulated?.();
       const offer = knownOffer ?? (await this.#offer(request));
       const wanted = { ...request, onStart: () => (startMs = clock.monotonic()) };
-      const source = await this.#once(`pull ${image} ${offer?.isRegistryFirst} ${secrets.join()}`, () =>
-        this.#fetcher.fetch(wanted, offer, (info) => this.#mayUse(request, info)),
+      const { result, skips } = await this.#once(
+        `pull ${image} ${offer?.isRegistryFirst} ${secrets.join()}`,
+        () => this.#fetchShared(wanted, offer),
       );
+      for (const { type, reason, message } of skips) event(type, reason, message);
+      if (result.status === 'rejected') throw result.reason;
+
+      const source = result.value;
       const info = await runtime.imageStatus(image);
       if (info === undefined) throw new Error('the loaded archive does not contain the image');
       this.#lastFailures.delete(key);
@@ -182,6 +229,16 @@ export class ImageManager {
       event('Warning', 'Failed', `Failed to pull image "${image}": ${message}`);
       throw new ImageError('ErrImagePull', message, BACK_OFF_SHOWS_AFTER_MS);
     }
+  }
+
+  /** Returns what was skipped even if the fetch fails, so that each waiting pod gets the events. */
+  async #fetchShared(request: ImageRequest, offer: Offer | undefined) {
+    const skips: Skip[] = [];
+    const wanted = { ...request, onSkip: (skip: Skip) => skips.push(skip) };
+    const [result] = await Promise.allSettled([
+      this.#fetcher.fetch(wanted, offer, (info) => this.#mayUse(request, info)),
+    ]);
+    return { result, skips };
   }
 
   /** IMAGE-1 */

@@ -2,18 +2,21 @@ import { createReadStream, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { must } from '@kubelab/component-base';
 import { lookupOnce } from '@kubelab/component-base/lookup';
 import { archiveNames, withTag } from '../core/image-names.ts';
 import {
   type CacheAnswer,
+  type CacheDownload,
+  type DownloadOptions,
   type ImageCache,
   type ImageCopy,
   type ImageScope,
   type ImageSource,
-  StalledDownload,
 } from '../core/image-source.ts';
 import { ARCH } from '../core/runtime.ts';
 import type { KubeletFlags } from '../flags.ts';
+import { isCriEndpoint } from '../runtime/create-runtime.ts';
 import { linesOf } from '../runtime/docker/progress.ts';
 
 export const ANY_ID = 'any';
@@ -29,7 +32,8 @@ export async function findImageSources(flags: KubeletFlags): Promise<ImageSource
     key: await read(flags['images-client-key']),
   });
   const ca = await read(flags['images-ca-file']);
-  return [await serverSource({ endpoint, ca, ...(await identity()), identity }), ...sources];
+  const mirrors = isCriEndpoint(flags['container-runtime-endpoint']) ? 'ns' : 'cidrs';
+  return [await serverSource({ endpoint, ca, mirrors, ...(await identity()), identity }), ...sources];
 }
 
 /** Returns a source that reads archives from a folder. Each archive is named `<image>.tar`, with `/` and `:` replaced by `_`. */
@@ -55,6 +59,8 @@ export interface ImageServerOptions {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
+  /** How the runtime treats mirrors: it sends them the parameter `ns`, or it accepts insecure ones by CIDR. */
+  readonly mirrors?: 'ns' | 'cidrs';
   /** Returns the current certificate and key for each request, if the kubelet renews them. */
   readonly identity?: () => Promise<{ readonly cert: string; readonly key: string }>;
 }
@@ -64,6 +70,7 @@ const LOOK_UP_TIMEOUT_MS = 10_000;
 const ARCHIVE_TIMEOUT_MS = 15 * 60_000;
 /** The cache may wait for a mirror and then for the registry. During a download, it reports twice a second. */
 const CACHE_TIMEOUT_MS = 30_000;
+const REPORT_CHARS_MAX = 500;
 const BODY_BYTES_MAX = 64 * 1024;
 
 /**
@@ -72,8 +79,9 @@ const BODY_BYTES_MAX = 64 * 1024;
  */
 export async function serverSource(options: ImageServerOptions): Promise<ImageSource> {
   const https = await import('node:https');
-  const { ca, cert, key, endpoint } = options;
-  const agent = new https.Agent({ ca, keepAlive: true, maxSockets: 32, lookup: lookupOnce });
+  const { ca, cert, key, endpoint, mirrors = '' } = options;
+  // Connections are not limited, so that the layers of a slow download block no other request.
+  const agent = new https.Agent({ ca, keepAlive: true, maxFreeSockets: 32, lookup: lookupOnce });
   return {
     name: endpoint,
     lookUp: (image, scope) => ask<ImageCopy>('inspect', image, scope),
@@ -84,7 +92,9 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
       if (code !== 200) throw new Error(`image server responded with ${code}: ${await textOf(body)}`);
       return body;
     },
-    cache: serverCache((route, query) => send(`/v1/cache/${route}`, query, CACHE_TIMEOUT_MS)),
+    cache: serverCache(mirrors, (route, query, timeout = CACHE_TIMEOUT_MS) =>
+      send(`/v1/cache/${route}`, query, timeout),
+    ),
   };
 
   async function ask<T>(
@@ -101,7 +111,7 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
     return send(`/v1/images/${what}`, query, what === 'inspect' ? LOOK_UP_TIMEOUT_MS : ARCHIVE_TIMEOUT_MS);
   }
 
-  async function send(path: string, query: Record<string, string>, timeout: number): Promise<Answer> {
+  async function send(path: string, query: Query, timeout: number): Promise<Answer> {
     const url = new URL(`${path}?${new URLSearchParams(query).toString()}`, endpoint);
     // The agent keeps separate connections for each certificate.
     const identity = (await options.identity?.()) ?? { cert, key };
@@ -115,32 +125,69 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
   }
 }
 
-type Answer = Awaited<ReturnType<ImageCache['open']>>;
+type Answer = Awaited<ReturnType<CacheDownload['open']>>;
+type Query = Record<string, string> | [string, string][];
+type Get = (route: string, query: Query, timeoutMs?: number) => Promise<Answer>;
 
 interface DownloadLine {
+  readonly id?: string;
   readonly bytes?: number;
   readonly totalBytes?: number;
   readonly isDone?: boolean;
   readonly error?: string;
-  readonly isStalled?: boolean;
 }
 
-function serverCache(get: (route: string, query: Record<string, string>) => Promise<Answer>): ImageCache {
+function serverCache(mirrors: string, get: Get): ImageCache {
   return {
-    resolve: async (name) => jsonOf<CacheAnswer>(await get('resolve', { name, architecture: ARCH })),
-    async download(name, digest, onProgress) {
-      const { code, body } = await get('download', { name, architecture: ARCH, digest });
-      if (code !== 200) throw new Error(`image server responded with ${code}: ${await textOf(body)}`);
-
-      for await (const line of linesOf(body)) {
-        const { isDone, error, isStalled, ...sizes } = JSON.parse(line) as DownloadLine;
-        if (error !== undefined) throw isStalled === true ? new StalledDownload(error) : new Error(error);
-        if (isDone === true) return;
-        onProgress(sizes);
-      }
-      throw new Error('the image server did not finish the download');
+    async resolve(name) {
+      const answer = await get('resolve', { name, architecture: ARCH, mirrors });
+      // An image server of 0.6.0, or one without a cache, gives no reason.
+      const text = answer.code === 404 ? await textOf(answer.body) : undefined;
+      if (text === '') return { problem: 'the image server does not cache this image' };
+      return text === undefined ? must(await jsonOf<CacheAnswer>(answer)) : (JSON.parse(text) as CacheAnswer);
     },
-    open: (kind, digest) => get(kind, { digest }),
+    download: (name, digest, options) =>
+      openDownload(get, { name, architecture: ARCH, mirrors, digest }, options),
+    async report(name, skipped) {
+      const messages = skipped.map((each): [string, string] => ['skipped', each.slice(0, REPORT_CHARS_MAX)]);
+      await jsonOf(await get('report', [['name', name], ...messages]));
+    },
+  };
+}
+
+/** Resolves when the runtime can begin. With an image server of 0.6.0, that is after the whole download. */
+async function openDownload(
+  get: Get,
+  image: Record<string, string>,
+  { isOffline, silenceMs, onProgress }: DownloadOptions,
+): Promise<CacheDownload> {
+  const mode = isOffline ? 'offline' : 'online';
+  const { code, body } = await get('download', { ...image, mode, silenceMs: String(silenceMs) });
+  if (code !== 200) throw new Error(`image server responded with ${code}: ${await textOf(body)}`);
+
+  const begun = Promise.withResolvers<string>();
+  const follow = async () => {
+    for await (const line of linesOf(body)) {
+      const { id, isDone, error, ...sizes } = JSON.parse(line) as DownloadLine;
+      if (error !== undefined) throw new Error(error);
+      if (isDone === true) return begun.resolve('');
+      if (id === undefined) onProgress(sizes);
+      else begun.resolve(id);
+    }
+    throw new Error('the image server did not finish the download');
+  };
+  const failure = new AbortController();
+  follow().catch((error: unknown) => {
+    begun.reject(error);
+    failure.abort(error);
+  });
+
+  const id = await begun.promise;
+  return {
+    failure: failure.signal,
+    // A file needs no timeout, because the download's own connection shows that the server is alive.
+    open: (kind, digest) => get(kind, { digest, id }, id === '' ? undefined : 0),
+    [Symbol.dispose]: () => void body.destroy(),
   };
 }
 

@@ -53,7 +53,7 @@ function source(name: string, images: Record<string, string>): ImageSource {
   };
 }
 
-function setUp(sources: ImageSource[] = []) {
+function setUp(sources: ImageSource[] = [], hostImages: 'registry' | 'shared' | 'fallback' = 'registry') {
   const clock = new FakeClock();
   const runtime = new ImageStore({ clock, podCidr: () => undefined });
   const events: string[] = [];
@@ -62,6 +62,7 @@ function setUp(sources: ImageSource[] = []) {
   const manager = new ImageManager({
     runtime,
     sources,
+    hostImages,
     objects: new ObjectStore(client, clock),
     clock,
     log: silentLogger,
@@ -76,13 +77,53 @@ function setUp(sources: ImageSource[] = []) {
   return { clock, runtime, events, ensure, client, manager, messages };
 }
 
-test("IfNotPresent and Never use the runtime's local image without contacting any source", async () => {
+test("IfNotPresent and Never use the runtime's local image, even if a source has another", async () => {
   const { runtime, ensure } = setUp([source('server', { a: 'new' })]);
   runtime.held.set('a', 'old');
   assert.equal((await ensure('a', 'IfNotPresent')).id, 'old');
   assert.equal((await ensure('a', 'Never')).id, 'old');
   assert.deepEqual(runtime.done, []);
 });
+
+test("an event says if the host's image differs from the node's, whatever their IDs", async () => {
+  const copy = { id: 'index-digest', contents: 'old' };
+  const { clock, runtime, ensure, events, messages } = setUp([
+    { ...source('the host', {}), lookUp: async () => copy },
+  ]);
+  Object.assign(runtime, { imageContents: async () => 'old' }).held.set('a', 'config-digest');
+  for (const contents of ['old', 'new']) {
+    copy.contents = contents;
+    await ensure('a', 'IfNotPresent');
+    await clock.advance(1);
+  }
+  assert.deepEqual(events, ['Normal Pulled', 'Normal Pulled', 'Warning HostImageDiffers']);
+  assert.match(messages.at(-1) ?? '', /run "kubelab load a"/);
+});
+
+for (const policy of ['IfNotPresent', 'Never'])
+  test(`with shared images, ${policy} gets the host's latest build`, async () => {
+    const images = { a: 'one' };
+    const { runtime, ensure } = setUp([source('the host', images)], 'shared');
+    for (const build of ['one', 'one', 'two']) {
+      images.a = build;
+      const [first, second] = await Promise.all([ensure('a', policy), ensure('a', policy)]);
+      assert.deepEqual([first.id, second.id], [build, build]);
+    }
+    assert.deepEqual(runtime.done, ['load a', 'load a']);
+  });
+
+for (const isFromRegistry of [false, true])
+  test(`as a fallback, the host's ${isFromRegistry ? 'pulled' : 'built'} image never replaces the node's own`, async () => {
+    const images = { a: 'one' };
+    const host = { ...source('the host', images), isFromRegistry: async () => isFromRegistry };
+    const { runtime, ensure } = setUp([host], 'fallback');
+    await ensure('a', 'Always');
+    images.a = 'two';
+    assert.equal((await ensure('a', 'Always')).id, 'two');
+
+    runtime.held.set('a', 'built on the node');
+    assert.equal((await ensure('a', 'Always')).id, 'built on the node');
+  });
 
 test('pull policy Always fetches an image only if it has changed at the source', async () => {
   const images = { a: 'one' };
@@ -112,7 +153,7 @@ test("Always uses the host's copy without a pull for as long as the registry has
   const host: ImageSource = {
     ...pulledOnHost,
     lookUp: async () => ({ id: 'old', digests: ['a@sha256:1'] }),
-    cache: { resolve: async () => registry, download: () => assert.fail(), open: () => assert.fail() },
+    cache: { resolve: async () => registry, download: () => assert.fail() },
   };
   const { runtime, ensure } = setUp([host]);
   Object.assign(runtime, { imageTags: async () => ({}) });

@@ -81,6 +81,12 @@ export class PullRecords {
     return this.#policy === 'NeverVerifyAllowlistedImages' && listed.some(isListed);
   }
 
+  /** Reports whether the image got onto the node without the kubelet, for example by a build. */
+  async isPreloaded(id: string): Promise<boolean> {
+    await this.#load();
+    return !this.#keys.has(id);
+  }
+
   /** Records that an image came from an archive, so that every pod may use it under any name. */
   async recordLoaded(id: string): Promise<void> {
     await this.#load();

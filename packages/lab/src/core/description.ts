@@ -200,6 +200,8 @@ export interface LabDescription extends DriverCapabilities, PresetCapabilities, 
   readonly canShowDnsDeployment: boolean;
   /** Whether the API server has the built-in metrics API. */
   readonly canServeMetricsApi: boolean;
+  /** How nodes use the host's images, if the lab imitates Docker Desktop (`shared`) or minikube (`fallback`). */
+  readonly hostImages: 'shared' | 'fallback' | undefined;
   /** The type of the key that signs service account tokens. An EC key is much faster to generate. */
   readonly tokenKey: 'ec' | 'rsa';
   /** For a node that joined another lab, the addresses of that lab. Undefined for a lab that runs its own control plane. */
@@ -211,6 +213,12 @@ export interface LabDescription extends DriverCapabilities, PresetCapabilities, 
  * stale.
  */
 export const describeLab = oncePer(resolve);
+
+/** A plan does not record its preset, but each of these presets has its own provisioner. */
+const HOST_IMAGES: Readonly<Record<string, LabDescription['hostImages']>> = {
+  'docker.io/hostpath': 'shared',
+  'k8s.io/minikube-hostpath': 'fallback',
+};
 
 function resolve(plan: LabPlan): LabDescription {
   const driver = DRIVERS[plan.driver];
@@ -248,6 +256,7 @@ function resolve(plan: LabPlan): LabDescription {
     hasBuiltInRoles: isOwn('apiserver'),
     canShowDnsDeployment: isOwn('controller-manager'),
     keepsPodsWithoutNode: isOwn('controller-manager'),
+    hostImages: HOST_IMAGES[plan.storageProvisioner ?? ''],
     tokenKey: plan.light === true ? 'ec' : 'rsa',
     remote: plan.joined,
   };

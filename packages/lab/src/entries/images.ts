@@ -6,6 +6,7 @@ export {
   ImageCache,
   isBlob,
   isDigest,
+  isWithheld,
   sizeOfBlobs,
 } from '../images/cache.ts';
 export { checkTar, freeBytes, TarRefusal, type TarRules } from '../images/check-tar.ts';

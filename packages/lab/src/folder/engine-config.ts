@@ -9,6 +9,8 @@ import { certificatesIn } from './authorities.ts';
 
 /** The content of a node's `node.json`: the registry settings of its engine, and the host folders to mount. */
 export interface EngineSettings extends Pick<RegistrySettings, 'hostMirrors' | 'hostsDir' | 'unverified'> {
+  /** The kubelet's `--host-images`. */
+  readonly hostImages?: 'shared' | 'fallback' | undefined;
   readonly mounts?: readonly NodeMount[] | undefined;
   readonly registryMirrors?: readonly string[] | undefined;
   readonly insecureRegistries?: readonly string[] | undefined;

@@ -94,6 +94,7 @@ export function engineSettings(
     hostMirrors: plan.registries?.hostMirrors,
     unverified: plan.registries?.unverified,
     hostsDir: plan.registries?.hostsDir,
+    hostImages: describeLab(plan).hostImages,
     env: { ...proxyVariables({ ...registries, noProxy }), SSL_CERT_DIR: `${SYSTEM_CERTIFICATES}:${certs}` },
     // A node in a container needs no `mounts`, because the host's engine mounts the folders.
     mounts: describeMember(plan, node).runsAs === 'container' ? undefined : node.node?.mounts,

@@ -7,6 +7,7 @@
  *   <hex>.lock   exists while a process downloads the blob
  *   <hex>.json   one version of an image, and its blobs; the file is rewritten whenever a node uses the image
  *   limit        the size limit, as a Kubernetes quantity
+ *   skipped      the latest pulls that did without the cache or a mirror, as JSON
  *
  * A blob only gets its final name after its digest has been verified.
  */
@@ -18,6 +19,7 @@ import { pipeline } from 'node:stream/promises';
 import { bytesOf, isQuantity } from '@kubelab/api';
 import { attempt, ifMissing } from '@kubelab/component-base/errors';
 import { freeChunks } from '@kubelab/component-base/free-chunks';
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import { decodeText } from '@kubelab/component-base/text';
 import { replaceFile } from '../files.ts';
 import { takeLock } from '../lock.ts';
@@ -40,6 +42,16 @@ export interface CachedImage {
 
 type Entry = CachedImage & { readonly file: string; readonly usedAtMs: number };
 
+/** What the latest pull of an image has skipped, and why. */
+interface Skip {
+  readonly name: string;
+  readonly atMs: number;
+  readonly messages: readonly string[];
+}
+
+const SKIPS_MAX = 20;
+/** A prefix for an entry's origin. Unlike a new field, it also keeps version 0.6.0 from using the entry. */
+const WITHHELD = 'withheld ';
 const DEFAULT_LIMIT = '10Gi';
 const DIGEST = /^sha256:[0-9a-f]{64}$/;
 const OWN_FILE = /^[0-9a-f]{64}(\.|$)/;
@@ -55,6 +67,13 @@ const ensuring = new Map<string, Promise<void>>();
  */
 const verified = new Map<string, string>();
 const VERIFIED_MAX = 1000;
+
+const recordingSkips = new Semaphore(1);
+
+/** Reports whether the image's registry has rejected the latest request for it. */
+export function isWithheld({ origin }: CachedImage): boolean {
+  return String(origin).startsWith(WITHHELD);
+}
 
 export function isBlob(value: unknown): value is Blob {
   const { digest, size } = (value ?? {}) as Partial<Blob>;
@@ -116,6 +135,34 @@ export class ImageCache {
     await replaceFile(join(this.path, `${key}.json`), JSON.stringify({ ...image, usedAtMs: Date.now() }));
   }
 
+  /** Hides all versions of an image from its origin, or shows them again. Their files are kept. */
+  async withhold(name: string, origin: string, isHidden: boolean): Promise<void> {
+    const [from, to] = isHidden ? [origin, WITHHELD + origin] : [WITHHELD + origin, origin];
+    for (const { file, ...entry } of await this.images())
+      if (entry.name === name && entry.origin === from)
+        await replaceFile(join(this.path, file), JSON.stringify({ ...entry, origin: to }));
+  }
+
+  /** Lists the images whose latest pull skipped the cache or a mirror, starting with the most recent. */
+  async skips(): Promise<Skip[]> {
+    const text = await readFile(join(this.path, 'skipped'), 'utf8').catch(ifMissing);
+    const isValid = ({ atMs, messages }: Skip) => Number.isFinite(atMs) && Array.isArray(messages);
+    return attempt(() => (JSON.parse(text ?? '') as Skip[]).filter(isValid)) ?? [];
+  }
+
+  /** Replaces what is recorded for the image. A cache that is turned off records nothing. */
+  recordSkips(name: string, messages: readonly string[]): Promise<void> {
+    return recordingSkips.run(async () => {
+      const before = await this.skips();
+      const own = messages.length === 0 ? [] : [{ name, atMs: Date.now(), messages }];
+      const others = before.filter((each) => each.name !== name);
+      if ((own.length === 0 && others.length === before.length) || (await this.limit()) === 0) return;
+
+      await this.create();
+      await replaceFile(join(this.path, 'skipped'), JSON.stringify([...own, ...others].slice(0, SKIPS_MAX)));
+    });
+  }
+
   /** Removes images from the list. The next `shrinkTo` deletes their blobs. */
   async forget(entries: readonly Entry[]): Promise<void> {
     for (const { file } of entries) await rm(join(this.path, file), { force: true });
@@ -130,6 +177,7 @@ export class ImageCache {
       (fits ? kept : evicted).push(entry);
     }
 
+    if (bytesMax === 0) await rm(join(this.path, 'skipped'), { force: true });
     const [keptKeys, evictedKeys] = [keysOf(kept), keysOf(evicted)];
     for (const file of await this.#files()) {
       const [key, path] = [file.slice(0, 64), join(this.path, file)];

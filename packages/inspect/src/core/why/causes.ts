@@ -73,6 +73,7 @@ export const CAUSES = {
   'headless-port': problem('A request uses a port that a headless Service does not translate'),
   hostname: problem('A route and its listener share no host name'),
   image: problem('An image cannot be pulled'),
+  'image-source': note('An image came from an unexpected source'),
   init: problem('An init container does not exit', { isSymptom: true }),
   'ip-family': problem("The client has no address in the destination's IP family"),
   'kube-proxy': problem('kube-proxy fails its health check'),

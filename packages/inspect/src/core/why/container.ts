@@ -19,7 +19,7 @@ import {
   wait,
   waitOr,
 } from './facts.ts';
-import { EXEC_FORMAT, explainExecFormat, explainPullError, IMAGE_STEPS } from './image.ts';
+import { EXEC_FORMAT, explainExecFormat, explainPullError, IMAGE_STEPS, imageNotes } from './image.ts';
 import { CONFIG_MAPS, SECRETS } from './kinds.ts';
 import { isFlapping, isPlannedExit, lengthMsOf, runMsOf, START_MS, statusesOf } from './pods.ts';
 import { probeFault, type ProbeType } from './probe.ts';
@@ -31,7 +31,7 @@ const KILLED = new Set([137, 143]);
 
 /** Tries one explanation after another, in the order in which a container gets stuck on its way to being ready. */
 export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explanation {
-  return (
+  const found =
     whyNoImage(facts, status) ??
     whyRejectedByRuntime(facts, status) ??
     whyNotCreated(facts, status) ??
@@ -39,8 +39,12 @@ export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explan
     whyInitRuns(facts, status) ??
     whyKilledRecently(facts, status) ??
     whyProbeFails(facts, status) ??
-    whyStarting(facts, status)
-  );
+    whyStarting(facts, status);
+  const notes = imageNotes(containerOf(facts, status.name).own);
+  return {
+    ...found,
+    evidence: [...found.evidence, ...notes.flatMap(({ answer, evidence }) => [answer, ...evidence])],
+  };
 }
 
 function whyNoImage(facts: Facts<Pod>, status: ContainerStatus): Explanation | undefined {

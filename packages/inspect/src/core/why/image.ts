@@ -1,9 +1,9 @@
 /** Explains why an image cannot be pulled or run, and what to do about it. */
-import type { Container, Node, Pod } from '@kubelab/api';
+import type { Container, Event, Node, Pod } from '@kubelab/api';
 import { DEFAULT_REGISTRY, parseImageName } from '@kubelab/api/image-name';
 import { controllerOf } from '@kubelab/api/owners';
 import { classifyPullError, isRejection, type PullErrorKind } from '@kubelab/api/pull-error';
-import { type Facts, shellWords } from './facts.ts';
+import { because, eventText, type Explanation, type Facts, findEvent, shellWords, timeOf } from './facts.ts';
 
 /** `why` cannot see the host's images, and `load` fails for an image that the host does not have. */
 const LOAD = 'If you built the image on this machine, run `kubelab load IMAGE`.';
@@ -27,7 +27,10 @@ const PULL_ERRORS: readonly PullError[] = [
   {
     kinds: ['stalled'],
     reason: 'The download stalled.',
-    next: 'Check the network, and any proxy or registry mirror. The kubelet retries automatically.',
+    next: (_, image) =>
+      'Check the network, and any proxy or registry mirror. The kubelet retries automatically, waits twice as long ' +
+      'each time, and also tries without the image cache. If a proxy holds back large files to scan them, you can run ' +
+      `\`${shellWords('docker', 'pull', image)}\` on the host, because nodes also use the host's images.`,
   },
   {
     kinds: ['missing-or-private'],
@@ -99,7 +102,9 @@ export function explainPullError(
 
   const { node, object: pod } = facts;
   const next = typeof known.next === 'string' ? known.next : known.next(facts, image);
-  if (isRejection(kind) || imagePullPolicy !== 'Always' || !hasImage(node, image))
+  // A build on the node gets this error with `Always`, which is a common mistake with `minikube docker-env`.
+  const mayUseOwn = !isRejection(kind) || kind === 'missing-or-private';
+  if (!mayUseOwn || imagePullPolicy !== 'Always' || !hasImage(node, image))
     return { reason: known.reason, next };
 
   const where = pod && controllerOf(pod) ? "in the workload's pod template" : 'and recreate the pod';
@@ -111,6 +116,35 @@ export function explainPullError(
       `Set \`imagePullPolicy: IfNotPresent\` ${where}, so that nodes that have the image use their copy. ` +
       `Alternatively, ${next.charAt(0).toLowerCase()}${next.slice(1)}`,
   };
+}
+
+/** Returns the newest event with this reason, unless its container has had an event of the kind `outdatedBy` since. */
+function current(facts: Facts, reason: string, outdatedBy: string): Event | undefined {
+  const event = findEvent(facts, [reason]);
+  const outdates = (other: Event, { involvedObject }: Event) =>
+    other.reason === outdatedBy && other.involvedObject.fieldPath === involvedObject.fieldPath;
+  return event && !facts.events.some((other) => outdates(other, event) && timeOf(other) > timeOf(event))
+    ? event
+    : undefined;
+}
+
+/** Returns what a pod's events say about where its images came from, if the user may not expect it. */
+export function imageNotes(facts: Facts<Pod>): Explanation[] {
+  const { name } = facts.subject;
+  const note = (event: Event | undefined, answer: string, next: string) =>
+    event === undefined ? [] : [because('image-source', `${answer} ${next}`, [eventText(event)], next)];
+  return [
+    ...note(
+      current(facts, 'HostImageDiffers', 'Pulled'),
+      `Pod ${name} may not run your latest build, because the host has a different image under the same tag.`,
+      "To use the host's image, load it as the event says, or give each build a new tag.",
+    ),
+    ...note(
+      current(facts, 'RegistryMirrorSkipped', 'Pulling'),
+      `A registry mirror did not deliver an image of pod ${name}.`,
+      'If it is down, repair it, or remove it as docs/image.md describes and run `kubelab stop` and `kubelab start`.',
+    ),
+  ];
 }
 
 function hasImage(node: Node | undefined, image: string): boolean {

@@ -8,6 +8,7 @@ import { advise, change } from './changes.ts';
 import { withCniPlugin } from './cni-plugin.ts';
 import { memberOf, reviveStep } from './components.ts';
 import { gatherSimilar, whyContainer, whyEnded } from './container.ts';
+import { imageNotes } from './image.ts';
 import { deletionRules } from './deletion.ts';
 import { whyEvicted } from './eviction.ts';
 import {
@@ -217,7 +218,7 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
   if (worst !== undefined) return worst;
   if (!isPodReady(pod) && unready.length === 0) return whyNotReadyYet(facts);
   if (unready.length > 0) return whyUnfinished(facts, all);
-  const notes = repeatedWarnings(facts, all);
+  const notes = [...repeatedWarnings(facts, all), ...imageNotes(facts)];
   for (const status of all) {
     const end = status.lastState?.terminated;
     const agoMs = facts.nowMs - Date.parse(end?.finishedAt ?? '');

@@ -85,6 +85,7 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
 function dialectCalls(dialect: () => Promise<Dialect>) {
   return {
     imageStatus: async (...args) => (await dialect()).imageStatus(...args),
+    imageContents: async (image) => (await dialect()).imageContents?.(image),
     pullImage: async (...args) => (await dialect()).pullImage(...args),
     loadImage: async (...args) => (await dialect()).loadImage(...args),
     exportImage: async (...args) => (await dialect()).exportImage(...args),

@@ -1,3 +1,4 @@
+import { contentsOf, type ImageSettings } from '@kubelab/api/image-contents';
 import type { Clock } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { type Runtime, RuntimeError } from '../../core/runtime.ts';
@@ -12,6 +13,7 @@ import { imageInfo } from './records.ts';
 
 type ImageCalls =
   | 'imageStatus'
+  | 'imageContents'
   | 'pullImage'
   | 'loadImage'
   | 'exportImage'
@@ -34,6 +36,14 @@ function commonCalls(client: CriClient) {
   return {
     async pullImage(name, auth) {
       await image('PullImage', { image: { image: name }, ...(auth === undefined ? {} : { auth }) });
+    },
+    async imageContents(name) {
+      const request = { image: { image: name }, verbose: true };
+      const { info } = await image<{ info?: Record<string, string> }>('ImageStatus', request);
+      const { imageSpec } = JSON.parse(info?.['info'] ?? '{}') as {
+        imageSpec?: { rootfs?: { diff_ids?: string[] }; config?: ImageSettings };
+      };
+      return contentsOf(imageSpec?.rootfs?.diff_ids, imageSpec?.config);
     },
     async listImages() {
       const { images } = await image<{ images: Image[] }>('ListImages', {});

@@ -36,6 +36,7 @@ import { execSync } from './exec-sync.ts';
 import {
   ensurePauseImage,
   exportImage,
+  imageContents,
   imageStatus,
   imageTags,
   listImages,
@@ -150,6 +151,7 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
     logs: (id, logOptions, out, signal) => logs(engine, id, logOptions, out, signal),
 
     imageStatus: (image) => imageStatus(engine, image),
+    imageContents: (image) => imageContents(engine, image),
     pullImage: (...args) => pullImage(engine, ...args),
     imageTags: async () => imageTags(engine),
     loadImage: (tar, image) => loadImage(engine, tar, image),

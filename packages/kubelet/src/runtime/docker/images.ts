@@ -1,11 +1,14 @@
 /** Finds, pulls, loads and removes the engine's images. */
-import type { Readable } from 'node:stream';
+import { addAbortSignal, type Readable } from 'node:stream';
+import { contentsOf } from '@kubelab/api/image-contents';
 import { harmless } from '@kubelab/component-base/errors';
 import {
   ignoreNotFound,
   type ImageInfo,
   type ImageTags,
   type OnPullProgress,
+  PULL_SILENCE_MS,
+  type PullLimits,
   type RegistryCredentials,
   RuntimeError,
 } from '../../core/runtime.ts';
@@ -14,9 +17,6 @@ import { PAUSE_IMAGE, pauseArchive } from '../pause-archive.ts';
 import { call, callUnlessDone, type Engine } from './engine.ts';
 import { downloadSizes, loadedImages, readProgress } from './progress.ts';
 import { imageInfo } from './records.ts';
-
-/** The same limit as in cri-dockerd. Docker itself waits forever. */
-const PULL_SILENCE_MS = 60_000;
 
 export async function imageStatus(engine: Engine, image: string): Promise<ImageInfo | undefined> {
   const found = await inspect(engine, image);
@@ -30,18 +30,25 @@ async function inspect(engine: Engine, image: string): Promise<ImageInfo | undef
   return call(engine.getImage(image).inspect()).then(imageInfo, ignoreNotFound);
 }
 
+export async function imageContents(engine: Engine, image: string): Promise<string | undefined> {
+  const info = await call(engine.getImage(image).inspect()).catch(ignoreNotFound);
+  return contentsOf(info?.RootFS.Layers, info?.Config);
+}
+
 export async function pullImage(
   engine: Engine,
   image: string,
   credentials: RegistryCredentials | undefined,
   onProgress?: OnPullProgress,
+  { silenceMs, signal }: PullLimits = { silenceMs: PULL_SILENCE_MS },
 ): Promise<void> {
   const options = credentials === undefined ? {} : { authconfig: credentials };
   const progress = (await call(engine.pull(image, options))) as Readable;
 
-  // Closing the stream cancels the pull.
-  const stalled = `the download made no progress for ${PULL_SILENCE_MS / 1000} s`;
-  const timer = setTimeout(() => progress.destroy(new RuntimeError('refused', stalled)), PULL_SILENCE_MS);
+  // Closing the stream cancels the pull. Docker itself would wait forever.
+  if (signal !== undefined) addAbortSignal(signal, progress);
+  const stalled = `the download made no progress for ${silenceMs / 1000} s`;
+  const timer = setTimeout(() => progress.destroy(new RuntimeError('refused', stalled)), silenceMs);
   const sizesAfter = downloadSizes();
   await readProgress(progress, (line) => {
     timer.refresh();
