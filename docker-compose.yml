@@ -306,8 +306,6 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: images-1
-    dns_opt:
-      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable

@@ -14,7 +14,7 @@ const skip =
   (findBusybox() === undefined && 'no static busybox is installed') ||
   ((await execute('sh', ['-c', 'command -v dockerd'])).code !== 0 && 'dockerd is not installed');
 
-test('nodes, API servers and kubectl resolve outside names through a stub resolver', { skip }, async () => {
+test('nodes, API servers, images-1 and kubectl resolve names through a stub resolver', { skip }, async () => {
   const output = await runInOwnNetwork(join(import.meta.dirname, 'stub-resolver.ts'), 300_000);
 
   assert.deepEqual(JSON.parse(output), {
@@ -22,6 +22,8 @@ test('nodes, API servers and kubectl resolve outside names through a stub resolv
     'apiserver-1': true,
     'Compose node-1': true,
     'Compose apiserver-1': true,
+    'images-1': true,
+    'Compose images-1': true,
     'Compose kubectl': true,
   });
 });

@@ -51,7 +51,9 @@ try {
   const found: Record<string, boolean> = {
     'Compose kubectl': await resolves(services.kubectl?.dns_opt ?? []),
   };
-  for (const member of plan.members.filter(({ name }) => ['node-1', 'apiserver-1'].includes(name))) {
+  for (const member of plan.members.filter(({ name }) =>
+    ['node-1', 'apiserver-1', 'images-1'].includes(name),
+  )) {
     const { words } = containerSpec(plan, member, context);
     found[member.name] = await resolves(words.filter((_, index) => words[index - 1] === '--dns-option'));
     found[`Compose ${member.name}`] = await resolves(services[member.name]?.dns_opt ?? []);

@@ -164,9 +164,9 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
     // Never pull the image: the `init` service builds it, and it is not in any registry.
     pull_policy: 'never',
     hostname: member.name,
-    // Nodes and API servers look up outside names, which the option can break. Compose cannot check the
-    // engine's version.
-    ...(member.kind === 'node' || member.kind === 'apiserver' ? {} : { dns_opt: [DNS_OPTION] }),
+    // Nodes, API servers and the image cache look up outside names, which the option can break. Compose cannot
+    // check the engine's version.
+    ...(['node', 'apiserver', 'images'].includes(member.kind) ? {} : { dns_opt: [DNS_OPTION] }),
     restart: 'unless-stopped',
     security_opt: [WITHOUT_SELINUX_LABEL],
     stop_grace_period: '20s',
