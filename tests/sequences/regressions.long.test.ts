@@ -25,6 +25,18 @@ const CASES: Record<string, Sequence> = {
       })),
     ],
   },
+  'repeating `minikube addons` applies its change, wherever it was interrupted': {
+    ...HOLLOW,
+    isMinikube: true,
+    steps: [
+      { do: 'up' },
+      ...[6, 9, 12, 15].map((at, index) => ({
+        do: 'minikube addons' as const,
+        settings: { metrics: String(index % 2 === 1) },
+        interruption: { signal: 'SIGKILL' as const, at, isRepeated: true },
+      })),
+    ],
+  },
   'the entries of a file skip a removed node': {
     ...HOLLOW,
     steps: [

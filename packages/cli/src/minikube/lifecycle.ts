@@ -86,10 +86,13 @@ export async function switchAddon(
   report: Reporter,
 ): Promise<void> {
   const lab = await openProfile(profile);
-  if (isAddonOn(lab, name) === isOn) return;
+  const addon = SWITCHES.get(name);
+  // A switch that the plan already has may be from an interrupted command, which `up` completes.
+  if (addon === undefined || (lab.plan.addons?.[addon] === undefined && isAddonOn(lab, name) === isOn))
+    return;
 
   await unpause(lab);
-  const settings = { addons: [`${SWITCHES.get(name)}=${isOn}`] };
+  const settings = { addons: [`${addon}=${isOn}`] };
   await upLab({ name: lab.folder.name, settings, config: { notices: [] }, keepsStopped: true }, report);
 }
 
