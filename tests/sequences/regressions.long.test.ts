@@ -37,6 +37,13 @@ const CASES: Record<string, Sequence> = {
       })),
     ],
   },
+  '`down` removes what an interrupted first `up` has left': {
+    ...HOLLOW,
+    steps: [3, 4, 5, 6, 7].flatMap((at) => [
+      { do: 'up' as const, interruption: { signal: 'SIGINT' as const, at } },
+      { do: 'down' as const },
+    ]),
+  },
   'the entries of a file skip a removed node': {
     ...HOLLOW,
     steps: [

@@ -1,9 +1,11 @@
-import { errorMessage, harmless } from '@kubelab/component-base';
+import { readdir, rm, rmdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { errorMessage, expecting, harmless, ifMissing } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { someOf } from '@kubelab/inspect/plain-text';
 import { LabFolder, openCompose, openForRemoval, type OpenLab } from '@kubelab/lab';
 import { probeDocker, removeImages, removeObjects } from '@kubelab/lab/docker';
-import { withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
+import { otherClaims, withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
 import { requireManagedMembers } from '@kubelab/lab/plan';
 import { stopProxy, stopPublisher } from '@kubelab/lab/processes';
 import { endFinisher } from '../cluster/finisher.ts';
@@ -61,6 +63,7 @@ async function removeContexts({ folder, plan }: OpenLab): Promise<void> {
 
 /** Removes the containers, networks and volumes of a lab whose folder no longer exists. */
 async function removeLeftovers(folder: LabFolder, images: boolean): Promise<Removal> {
+  await removeUnfinished(folder);
   if ((await probeDocker()).ok) {
     const count = await removeObjects(folder);
     if (images) await removeImages();
@@ -76,6 +79,17 @@ async function removeLeftovers(folder: LabFolder, images: boolean): Promise<Remo
       (words) => `run "${words} down" to stop it, and add -v to delete its data`,
     );
   return { found: 'nothing' };
+}
+
+/** Removes what an `up` has left that was interrupted before it stored the plan: a claim, and a draft of the plan. */
+async function removeUnfinished(folder: LabFolder): Promise<void> {
+  const drafts = (await readdir(folder.path).catch(ifMissing)) ?? [];
+  const isClaimed = (await otherClaims('')).some((claim) => claim.folder === folder.path);
+  if (!(await folder.isVacant()) || (drafts.length === 0 && !isClaimed)) return;
+
+  for (const draft of drafts) await rm(join(folder.path, draft), { force: true });
+  await rmdir(folder.path).catch(expecting('ENOENT', 'ENOTEMPTY'));
+  await withdrawClaim(folder.path);
 }
 
 export function describeRemoval({ name, path }: LabFolder, removal: Removal): string {
