@@ -472,8 +472,9 @@ test('a cached image does not wait for a slow download that bypasses the cache',
     () => slow.repository.log.filter(isLayer).length >= 3,
     10_000,
   );
-  assert.match((await on.pull(image)).pulled, /Source: the image cache/);
+  const found = await Promise.race([on.pull(image), delay(20_000, undefined, { ref: false })]);
   link.resolve();
+  assert.match(found?.pulled ?? 'it is still waiting', /Source: the image cache/);
   assert.equal((await download).error, undefined);
 });
 

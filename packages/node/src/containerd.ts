@@ -232,6 +232,8 @@ disabled_plugins = ["io.containerd.snapshotter.v1.devmapper"]
   # Without this, a node that cannot lower OOM scores would start no pods.
   restrict_oom_score_adj = ${!lowersOomScores}
   disable_apparmor = true
+  # Since containerd 2.1, all pulls share these slots, so with only 3, a cached image would wait for a download.
+  max_concurrent_downloads = 500
   # The defaults since containerd 2.0: pods without root can listen on port 80 and use ping.
   enable_unprivileged_ports = true
   enable_unprivileged_icmp = true
