@@ -55,6 +55,8 @@ export interface Model {
   isStarting?: boolean;
   /** True if the load balancer may still be running with an earlier list of nodes or ports. */
   isBalancerStale?: boolean;
+  /** True while a released version's supervisor runs. A change of the add-ons then restarts the whole lab. */
+  hasOldSupervisor?: boolean;
 }
 
 export const UNDO = 'before-reset';
@@ -179,6 +181,7 @@ function applied(before: Model, step: Step): Model {
     case 'update': {
       const { release: _, ...setup } = lab.setup;
       lab.setup = setup;
+      lab.hasOldSupervisor = lab.phase === 'running' && setup.driver !== 'docker';
       break;
     }
     case 'configmap':
@@ -263,7 +266,9 @@ function changeSettings(lab: Model, settings: Settings): void {
     if (value === old) continue;
 
     lab.settings[name] = value;
-    lab.mayRestart.push(...SETTINGS[name].restarts);
+    lab.mayRestart.push(
+      ...(SETTINGS[name].addon && lab.hasOldSupervisor ? EVERY_KIND : SETTINGS[name].restarts),
+    );
     if (SETTINGS[name].isStored && lab.phase === 'running') (lab.earlier[name] ??= []).push(old);
   }
   if (lab.isBalancerStale && hasContainers(lab)) lab.mayRestart.push('lb');
@@ -284,6 +289,7 @@ function revive(lab: Model): void {
 
 function stopAll(lab: Model): void {
   Object.assign(lab, { phase: 'stopped', faults: {}, earlier: {}, unfinished: undefined });
+  lab.hasOldSupervisor = false;
   lab.mayRestart.push(...EVERY_KIND);
 }
 
