@@ -1,8 +1,9 @@
 /**
- * Starts the members that a command has stopped for a while, if that command is interrupted. A signal handler
- * could not do that after SIGKILL, so a shell waits on a pipe that closes when the command exits.
+ * If a command is interrupted after it has temporarily stopped some members, the "finisher" starts them
+ * again. SIGKILL cannot be caught, so the finisher is a separate shell process instead of a signal handler.
+ * It reads from a pipe, which the kernel closes when the command exits, and then runs `kubelab start`.
  * Invariants
- *   FINISH-1  an interrupted command leaves no member down that it meant to start again
+ *   FINISH-1  members that a command stops temporarily are started again, even if it is interrupted
  */
 import { spawn } from 'node:child_process';
 import { dirname } from 'node:path';
@@ -16,7 +17,7 @@ import { THIS_COMMAND } from '../this-command.ts';
 const RECORD = 'members/finisher.json';
 const POLL_MS = 50;
 
-/** If this process exits before the result is disposed, `kubelab start` runs for these members. */
+/** Spawns a finisher that starts `members` when this process exits. Dispose the result to cancel it. */
 export async function startIfInterrupted(
   folder: LabFolder,
   members: readonly MemberPlan[],
@@ -40,7 +41,7 @@ export async function startIfInterrupted(
   return { [Symbol.dispose]: () => void shell.kill('SIGKILL') };
 }
 
-/** Waits until the members of an interrupted command are started. Call it before changing a lab. */
+/** Waits for the finisher of an interrupted command, if there is one. Call it before changing a lab. */
 export async function awaitFinisher(folder: LabFolder, tell?: (line: string) => void): Promise<void> {
   const pid = await activeFinisher(folder);
   if (pid === undefined || pid === process.pid) return;
@@ -49,7 +50,7 @@ export async function awaitFinisher(folder: LabFolder, tell?: (line: string) => 
   while ((await activeFinisher(folder)) === pid) await delay(POLL_MS);
 }
 
-/** Keeps an interrupted command's members from being started, because the lab is being removed. */
+/** Stops an active finisher, so that it does not start the members of a lab that is being removed. */
 export async function endFinisher(folder: LabFolder): Promise<void> {
   if ((await activeFinisher(folder)) !== undefined) await endLeftovers(folder.path, undefined, RECORD);
 }

@@ -1,6 +1,6 @@
 /**
- * A save can be older than this version of kubelab, or than the lab's settings. A reset must not take back the
- * objects that they install when the lab starts.
+ * Keeps a reset from deleting the objects that kubelab installs when a lab starts, such as the built-in
+ * roles. A save may lack them if it was made by an earlier version, or with different settings.
  */
 import { realClock, realRandom } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
@@ -26,8 +26,8 @@ export function isInstalledKey(key: string): boolean {
 }
 
 /**
- * Adds to the saved objects what a start of the lab would add. It prefers the `live` objects to new ones, so that
- * a repeated reset changes nothing.
+ * Returns the saved objects plus those that starting the lab would install. It reuses the `live` objects
+ * instead of creating new ones where it can, so that repeating a reset changes nothing.
  */
 export async function withInstalledObjects(
   { plan }: Pick<OpenLab, 'plan'>,
@@ -35,7 +35,7 @@ export async function withInstalledObjects(
   live: Objects,
 ): Promise<Objects> {
   const all = new Map(saved);
-  // The label tells these from a user's objects with the same names.
+  // The label distinguishes kubelab's objects from a user's objects with the same names.
   const isOwn = (key: string) =>
     objectOf(live.get(key))?.metadata.labels?.['kubernetes.io/bootstrapping'] === 'true';
   const kept = [

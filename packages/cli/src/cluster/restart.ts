@@ -21,7 +21,7 @@ import { startIfInterrupted } from './finisher.ts';
 
 type States = ReadonlyMap<string, MemberStatus>;
 
-/** Returns what each running member was started with, as far as that is known. */
+/** Returns the configuration that each running member was started with, if it is known. */
 function actualStates({ startedWith = {} }: LabState, states: States): Map<string, StartedWith> {
   return new Map(
     [...states].flatMap(([name, status]) => {
@@ -32,8 +32,8 @@ function actualStates({ startedWith = {} }: LabState, states: States): Map<strin
 }
 
 /**
- * Stores a changed plan. Static pods and the members that an earlier version started do not report what they were
- * started with, so the same write records that for them.
+ * Stores a changed plan. Static pods, and members started by an earlier version, do not report their
+ * configuration. They are assumed to match the old plan, and that assumption is stored in the same write.
  */
 export async function storePlan(lab: OpenLab, plan: LabPlan, down?: readonly string[]): Promise<OpenLab> {
   const isSame = isDeepStrictEqual(JSON.parse(JSON.stringify(plan)), lab.plan);
@@ -53,11 +53,11 @@ export async function storePlan(lab: OpenLab, plan: LabPlan, down?: readonly str
   return { ...lab, state, plan };
 }
 
-/** The restart of a lab's outdated members. Disposing it starts all members that it has stopped. */
+/** Restarts members whose settings changed. `stop()` stops them, and disposing the object starts them. */
 export class Restart implements AsyncDisposable {
   readonly members: readonly MemberPlan[];
   readonly nodes: readonly MemberPlan[];
-  /** The controller managers that stay down until the nodes are back, because they would evict the pods. */
+  /** Controller managers to keep down while nodes restart, so that they do not evict those nodes' pods. */
   readonly held: readonly MemberPlan[];
   readonly #lab: OpenLab;
   readonly #states: States;
@@ -72,7 +72,8 @@ export class Restart implements AsyncDisposable {
     const names = new Set(candidates.map(({ name }) => name));
     const actual = new Map([...actualStates(lab.state, states)].filter(([name]) => names.has(name)));
     const { restarts, postponed } = planRestarts(plan, actual);
-    // A supervisor makes its members' command lines. One that does not report them may be older than add-ons.
+    // The supervisor builds its members' command lines. If it does not report `startedWith`, it is from an
+    // earlier version that may not support add-ons, so changing them restarts the supervisor too.
     this.#includesSupervisor =
       describeLab(plan).hasSupervisor &&
       restarts.some(({ member }) => {
@@ -109,7 +110,7 @@ export class Restart implements AsyncDisposable {
   async stop(tell?: (line: string) => void): Promise<void> {
     const lab = this.#lab;
     const { plan, driver, folder } = lab;
-    // The plan loses this member when the lab returns to kubelab's own controller manager.
+    // Switching back to kubelab's own controller manager removes `addons-1` from the plan, so stop it here.
     const addons = { name: 'addons-1', kind: 'addons', index: 1, ports: {}, published: {} } as const;
     if (this.#isUp(addons) && findMember(plan, addons.name) === undefined) await driver.stop(lab, addons);
 
@@ -128,7 +129,7 @@ export class Restart implements AsyncDisposable {
     }
     if (this.#includesSupervisor) await driver.stopAll(lab);
 
-    // A member that is down gets the settings of the plan at its next start.
+    // Drop the records of members that are down, because they will start with the plan's current settings.
     const stopped = new Set(this.#stopped.map(({ name }) => name));
     const recorded = Object.entries(lab.state.startedWith ?? {});
     const kept = recorded.filter(([name]) => this.#isUp({ name }) && !stopped.has(name));

@@ -1,8 +1,8 @@
 /**
- * Decides which members of a lab have to restart. Like a controller's `plan.ts`, it compares the desired state
- * with the actual state, and does not know how they came to differ. Pure.
+ * Decides which members (nodes and components) of a lab have to restart. Like a controller's `plan.ts`, it
+ * compares the desired state with the actual state, regardless of what caused the difference. Pure.
  * Invariants
- *   RESTART-1  a member restarts only if a setting that it was started with differs, and affects it
+ *   RESTART-1  a member restarts only if a setting that affects it has changed since it started
  */
 import { isDeepStrictEqual } from 'node:util';
 import { componentMounts } from './component-files.ts';
@@ -15,14 +15,14 @@ import { SETTING_LIST } from './up-settings.ts';
 type Values = Readonly<Record<string, unknown>>;
 
 /**
- * What a member was started with. The supervisor keeps it with the process, and the container engine as a label.
- * It holds settings instead of the command line, because that also varies with the version of kubelab and with
- * the other members, and neither is a reason to restart.
+ * The configuration that a member was started with. The supervisor records it for each process, and a
+ * container has it in a label. Comparing command lines instead would cause needless restarts, because they
+ * also change with the version of kubelab and with the lab's other members.
  */
 export interface StartedWith {
-  /** The fields of the plan that `up` can change, and from which command lines are made. */
+  /** The fields of the plan that `up` can change and that are used to build command lines. */
   readonly settings: Values;
-  /** What else this member reads only when it starts, by the name that messages use. */
+  /** Other values that the member reads only at startup, such as mounts. The keys appear in messages. */
   readonly inputs: Values;
 }
 
@@ -34,11 +34,11 @@ export interface Restart {
 
 export interface RestartPlan {
   readonly restarts: readonly Restart[];
-  /** The settings that differ too, but wait until the user restarts the members. */
+  /** Changed settings that do not trigger a restart. They take effect when the user restarts the members. */
   readonly postponed: readonly string[];
 }
 
-/** Returns the restarts that bring the running members in `actual` to the state that the lab's plan describes. */
+/** Returns the restarts needed to make the running members in `actual` match the lab's plan. */
 export function planRestarts(plan: LabPlan, actual: ReadonlyMap<string, StartedWith>): RestartPlan {
   const restarts: Restart[] = [];
   const postponed = new Set<string>();
@@ -58,7 +58,7 @@ export function planRestarts(plan: LabPlan, actual: ReadonlyMap<string, StartedW
   return { restarts, postponed: [...postponed] };
 }
 
-/** The settings that take effect at a member's next start, with the names that users know them by. */
+/** Maps each setting that waits for a member's next start to its configuration key or flag. */
 const POSTPONED: ReadonlyMap<string, string> = new Map(
   SETTING_LIST.filter(
     ({ onChange, passTo, isCompound }) => onChange === 'stored' && (passTo ?? isCompound),
@@ -73,7 +73,7 @@ const FIELDS = [
   'clusterCidr',
 ];
 
-/** Returns what a member gets if it is started now. */
+/** Returns the configuration that a member would get if it were started now. */
 export function desiredState(plan: LabPlan, member: MemberPlan): StartedWith {
   const settings = Object.fromEntries(FIELDS.map((name) => [name, plan[name as keyof LabPlan]]));
   // The result is compared with copies that were stored as JSON, which has no `undefined`.
@@ -115,7 +115,7 @@ function inputsOf(plan: LabPlan, { kind, published, node = {} }: MemberPlan): Va
   }
 }
 
-/** Returns the flags and inputs of a member that differ because of the selected settings. */
+/** Returns the names of a member's changed flags and inputs, considering only what `isSelected` accepts. */
 function differences(
   plan: LabPlan,
   member: MemberPlan,
@@ -134,6 +134,7 @@ function differences(
   const settings = differing(has.settings, wants.settings);
   if (settings.length === 0) return inputs;
 
+  // Build the command line with the old and the new values, to see whether the change affects this member.
   const wordsWith = (values: object) =>
     new Set(memberCommand({ ...plan, ...values }, member, { config: '', data: '' }));
   const actual = wordsWith(Object.fromEntries(settings.map((name) => [name, has.settings[name]])));

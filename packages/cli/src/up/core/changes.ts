@@ -1,4 +1,4 @@
-/** Tells the user what a command has asked to change in an existing lab. No action depends on it. Pure. */
+/** Describes the requested changes to an existing lab. The result is only used for messages. Pure. */
 import {
   isChangeable,
   type LabPlan,
@@ -8,7 +8,10 @@ import {
   SETTING_LIST,
 } from '@kubelab/lab/plan';
 
-/** `starting` are the members that the user had stopped. Labels and taints are reported when they are applied. */
+/**
+ * Returns the lines to print. `starting` lists the members that the user had stopped and that will now start.
+ * Labels and taints are left out, because they are reported when they are applied.
+ */
 export function describeChanges(before: LabPlan, plan: LabPlan, starting: readonly MemberPlan[]): string[] {
   const earlier = new Map(before.members.map((member) => [member.name, member]));
   const differ = (a: unknown, b: unknown) => JSON.stringify(a ?? []) !== JSON.stringify(b ?? []);

@@ -1,4 +1,4 @@
-/** Decides which node of a lab each entry of a configuration's `nodes` describes. Pure. */
+/** Matches the entries of a configuration file's `nodes` list to the nodes of a lab. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { must, UsageError } from '@kubelab/component-base';
 import {
@@ -15,11 +15,12 @@ import { CONTROL_PLANE } from '../../core/node-settings.ts';
 type Ordered = (NodeSettings | undefined)[];
 
 /**
- * Returns the entries in the order of the lab's nodes, with gaps for the nodes that have none. `names` are
- * those of the existing nodes, with gaps for removed ones, and the first `hosts` nodes run the control plane.
- * An entry describes the node that has its name, or else the next node of its role. If the entries add nodes,
- * these are the ones at the positions that have no node. With `keepsGaps`, they are instead the entries with new
- * names, and then the last ones.
+ * Returns the entries in the order of the lab's nodes, with `undefined` for a node that has no entry. `names`
+ * lists the existing nodes, with gaps for removed ones. The first `hosts` nodes run the control plane.
+ *
+ * An entry matches the node with its name, or else the next node with its role. If there are more entries
+ * than nodes, some entries describe new nodes. By default, those are the entries at positions without a node.
+ * With `keepsGaps`, they are the entries with new names, followed by the entries at the end of the list.
  */
 export function orderNodes(
   entries: readonly NodeSettings[],
@@ -72,8 +73,8 @@ export function orderNodes(
 }
 
 /**
- * Returns the settings of the nodes that run the control plane, those of the workers, and the number of workers
- * that the entries ask for.
+ * Splits the entries into settings for the control-plane nodes and for the workers, and returns them with the
+ * requested number of workers.
  */
 export function nodesOfRequest(
   entries: readonly NodeSettings[] | undefined,
@@ -84,7 +85,7 @@ export function nodesOfRequest(
 
   const nodes: (MemberPlan | undefined)[] = [];
   for (const node of current ? membersOf(current, 'node') : []) nodes[node.index - 1] = node;
-  // In a file for kind, only the label shows the role.
+  // In entries from a kind configuration, only the control-plane label indicates the role.
   const withRole = (node: NodeSettings): NodeSettings =>
     CONTROL_PLANE in (node.labels ?? {}) ? { ...node, role: 'control-plane' } : node;
   const ordered = clearOrder(
@@ -105,9 +106,10 @@ export function nodesOfRequest(
 }
 
 /**
- * A file that adds nodes can be read in two ways: after a removal, for example, it may still have the removed
- * node's entry, or a new one at its end. Returns the order that leaves the existing nodes as they are. If neither
- * does, positions count, unless a removal has shifted them: then it throws a usage error.
+ * A file with more entries than the lab has nodes is ambiguous. After a removal, for example, the extra entry
+ * may be the removed node's, or a new one at the end. Tries both orders, and returns the one that leaves the
+ * existing nodes unchanged. If both would change a node, entries are matched by position. If a removal has
+ * also left a gap in the positions, it throws a usage error instead.
  */
 function clearOrder(
   entries: readonly NodeSettings[],
