@@ -121,7 +121,9 @@ function applied(before: Model, step: Step): Model {
       up(lab, step);
       break;
     case 'minikube node add':
-      up(lab, { do: 'up', nodes: contents.nodes.length + 1 });
+      // As in minikube, a new node gets the mounts of the first one.
+      addNode(lab, { mounts: [...must(contents.nodes[0]).mounts] });
+      up(lab, { do: 'up' });
       break;
     case 'minikube addons':
       changeSettings(lab, step.settings);

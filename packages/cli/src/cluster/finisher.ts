@@ -46,7 +46,7 @@ export async function awaitFinisher(folder: LabFolder, tell?: (line: string) => 
   const pid = await activeFinisher(folder);
   if (pid === undefined || pid === process.pid) return;
 
-  tell?.(`Waiting for process ${pid}, which is starting the members that an interrupted command had stopped`);
+  tell?.(`Waiting for the lab to recover from an interrupted command (process ${pid})`);
   while ((await activeFinisher(folder)) === pid) await delay(POLL_MS);
 }
 

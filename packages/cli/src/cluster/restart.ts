@@ -99,11 +99,13 @@ export class Restart implements AsyncDisposable {
       );
     }
     if (this.#includesSupervisor)
-      report.info('Restarting the whole lab too, because an earlier version of kubelab has started it.');
+      report.info(
+        'The add-ons need a restart of the whole lab, because an earlier version of kubelab started it.',
+      );
     if (postponed.length === 0 || this.#includesSupervisor) return;
 
     const commands = ['stop', 'start'].map((verb) => `"kubelab ${verb}${nameFlag(plan)}"`).join(' and ');
-    report.info(`To apply the change of ${postponed.join(', ')} to the running lab, run ${commands}.`);
+    report.info(`To apply the new ${postponed.join(', ')} to the running lab, run ${commands}.`);
   }
 
   /** Stops the outdated members. Call it before starting any member, even if none is outdated. */
@@ -152,7 +154,11 @@ export class Restart implements AsyncDisposable {
       );
       await driver.start({ folder, plan }, members, { keepsFilesMissing: describeLab(plan).hasSystemd });
     };
-    await start().catch((error: unknown) => this.#report.warn(`warning: ${errorMessage(error)}`));
+    await start().catch((error: unknown) =>
+      this.#report.warn(
+        `warning: some members may be down until the next "kubelab up": ${errorMessage(error)}`,
+      ),
+    );
   }
 
   get #stopped(): MemberPlan[] {

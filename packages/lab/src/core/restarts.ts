@@ -65,6 +65,8 @@ const POSTPONED: ReadonlyMap<string, string> = new Map(
   ).map(({ name, key, flag }) => [name, key ?? `--${flag}`]),
 );
 
+const PROGRAM = 'the binary';
+
 const FIELDS = [
   ...SETTING_LIST.filter(({ onChange }) => onChange === 'restarts').map(({ name }) => name),
   ...[...POSTPONED.keys()].filter((name) => name !== 'registries'),
@@ -139,6 +141,6 @@ function differences(
     new Set(memberCommand({ ...plan, ...values }, member, { config: '', data: '' }));
   const actual = wordsWith(Object.fromEntries(settings.map((name) => [name, has.settings[name]])));
   const words = [...wordsWith({}).symmetricDifference(actual)];
-  const flags = words.map((word) => /^--[^=]+/.exec(word)?.[0] ?? 'program');
-  return [...inputs, ...(flags.includes('program') ? ['program'] : new Set(flags))];
+  const flags = words.map((word) => /^--[^=]+/.exec(word)?.[0] ?? PROGRAM);
+  return [...inputs, ...(flags.includes(PROGRAM) ? [PROGRAM] : new Set(flags))];
 }

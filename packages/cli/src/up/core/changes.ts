@@ -23,7 +23,7 @@ export function describeChanges(before: LabPlan, plan: LabPlan, starting: readon
     source[name as keyof LabPlan];
   const settings = SETTING_LIST.filter(
     (setting) => isChangeable(setting) && differ(valueOf(before, setting.name), valueOf(plan, setting.name)),
-  ).map(({ flag, name }) => (flag === undefined ? name : `--${flag}`));
+  ).map(({ flag, key, name }) => (flag === undefined ? (key ?? name) : `--${flag}`));
 
   const existing = membersOf(plan, 'node').filter(({ name }) => earlier.has(name));
   const ofNodes = (['mounts', 'ports'] as const).flatMap((key) =>
@@ -40,6 +40,8 @@ export function describeChanges(before: LabPlan, plan: LabPlan, starting: readon
       'Adding',
       plan.members.filter(({ name }) => !earlier.has(name)),
     ),
-    ...line('Starting the stopped', starting.length < before.members.length ? starting : []),
+    ...line('Starting', starting.length < before.members.length ? starting : []).map(
+      (text) => `${text}, which you had stopped`,
+    ),
   ];
 }

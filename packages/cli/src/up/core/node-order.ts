@@ -130,7 +130,7 @@ function clearOrder(
   const unclear = listNames(nodes.flatMap((node, at) => (node && isUnclear(at) ? node.name : [])));
   throw new UsageError(
     `a node has been removed, so it is unclear which entries of "nodes" describe ${unclear}`,
-    'give each existing node\'s entry its "name"',
+    'add "name" to the entry of each existing node',
   );
 }
 
