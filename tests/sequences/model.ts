@@ -103,7 +103,9 @@ export function outcomes(before: Model, step: Step): Model[] {
   if (interruption.isRepeated) return isUndo ? [after, applied(after, step)] : [after];
 
   if (step.do === 'save') return [unchanged, after];
-  return [unchanged, after].map((each) => ({ ...each, unfinished: step.do }));
+  // `up` merges the kubeconfig last, and no later command does that for it.
+  const unmerged = { ...after, kubeconfig: before.kubeconfig };
+  return [unchanged, unmerged, after].map((each) => ({ ...each, unfinished: step.do }));
 }
 
 export function distinct(models: readonly Model[]): Model[] {
