@@ -2,16 +2,20 @@ import { type MetricFamily, type Metrics, storedFamilies, Tally } from '@kubelab
 import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletOptions as CurrentOptions } from '../context.ts';
 import { createKubelet as createCurrent, type Kubelet as CurrentKubelet } from '../kubelet.ts';
+import { fromReleasedSource, type ReleasedSource } from './image-sources.ts';
 import { fromReleased, type ReleasedOptions } from './options.ts';
 
-export type KubeletOptions = CurrentOptions | ReleasedOptions;
+type WithAnySources<T> = Omit<T, 'imageSources'> & { readonly imageSources: readonly ReleasedSource[] };
+
+export type KubeletOptions = WithAnySources<CurrentOptions> | WithAnySources<ReleasedOptions>;
 export type Kubelet = Omit<CurrentKubelet, 'partsLoaded'> & ReturnType<typeof talliesOf>;
 
 /**
  * Creates a kubelet from the options of any release. The result is both a kubelet and a promise, because
  * releases have returned either. Awaiting it reports invalid flags of the optional parts before `run` does.
  */
-export function createKubelet(options: KubeletOptions): Kubelet & Promise<Kubelet> {
+export function createKubelet(given: KubeletOptions): Kubelet & Promise<Kubelet> {
+  const options = { ...given, imageSources: given.imageSources.map(fromReleasedSource) };
   const { partsLoaded, ...current } = createCurrent('flags' in options ? options : fromReleased(options));
   const kubelet = { ...current, ...talliesOf(current.metrics) };
   const loaded = partsLoaded.then(() => kubelet);
