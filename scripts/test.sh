@@ -28,6 +28,8 @@ programs='dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 busybox:b
 packages=libfaketime
 # A unit test runs the pause program of the other architecture, and CI does not allow it to be skipped.
 [ "${CI:-}" != true ] || programs="$programs qemu-aarch64-static:qemu-user-static"
+# The same holds for a unit test of the reference CNI plugins.
+[ "${CI:-}" != true ] || packages="$packages containernetworking-plugins"
 if [ "$lane" = e2e ] || [ "$lane" = long ]; then
   programs="$programs docker-compose:docker-compose mmdebstrap:mmdebstrap conntrack:conntrack"
   packages="$packages python3-kubernetes ruby-kubeclient"
