@@ -31,6 +31,7 @@ export const SERVERS = /^(prometheus |node packages|etcd --|\.\/kubelab etcd-lit
 export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = [
   [/^npm test\b/, 'scripts/test.sh'],
   [/npm run test:long -- --(resume|failed|shard)/, 'scripts/run-tests.e2e.test.ts'],
+  [/npm run test:long (tests\/)?sequences/, 'tests/sequences/generated.long.test.ts'],
   [/npm run test:long writes/, 'tests/writes/writes.long.test.ts'],
   [/\/tmp\/(kind\.conf|pods\.tar)/, 'tests/pods/pods.long.test.ts'],
   [/^npm run test:guest/, 'tests/guest/machine.guest.test.ts'],
