@@ -33,7 +33,8 @@ const REQUIRED = [
   'rm',
   'tar',
 ];
-const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ipvsadm', 'ctr', 'losetup'];
+/** The image server needs `ldd` to put Node.js into the toolbox image. */
+const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ipvsadm', 'ctr', 'losetup', 'ldd'];
 /** The programs that the terminal and the lesson scripts need. No editor is listed, because BusyBox includes one. */
 const FOR_LESSONS = ['bash', 'curl', 'jq', 'kubectl', 'script', 'setpriv', 'timeout'];
 const LINKS: Readonly<Record<string, string>> = {
