@@ -225,3 +225,37 @@ test('static pods keep running while their folder cannot be read, also across a 
   await eventually('the mirror pod exists', () => client.objects(Pod).length === 2);
   assert.deepEqual((await running()).slice(0, 1), ids);
 });
+
+test('a static pod starts if its manifest comes back while a restarted kubelet removes its old containers', async (t) => {
+  const manifests = await mkdtemp(join(folder, '.returning-'));
+  const file = join(manifests, 'web.yaml');
+  const runtime = new HollowRuntime({ clock: realClock, podCidr: () => '10.244.1.0/24' });
+  t.after(() => runtime.close());
+  const options = { runtime, flags: { 'file-check-frequency': 20, 'pod-manifest-path': manifests } };
+  const running = async () =>
+    (await runtime.listPods()).containers
+      .filter(({ state }) => state === 'running')
+      .map(({ createdAtMs }) => createdAtMs);
+  await writeFile(file, MANIFEST);
+  kubelet = await startTestKubelet(options);
+  await eventually('it runs', async () => (await running()).length === 1);
+  const [old] = await running();
+  await kubelet.stop();
+  await rm(file);
+
+  const [isStopping, mayStop] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const stopContainer = runtime.stopContainer.bind(runtime);
+  runtime.stopContainer = async (...args) => {
+    isStopping.resolve();
+    await mayStop.promise;
+    return stopContainer(...args);
+  };
+  kubelet = await startTestKubelet(options);
+  const { client } = kubelet;
+  await isStopping.promise;
+  await writeFile(file, MANIFEST);
+  await eventually('the mirror pod exists', () => client.objects(Pod).length === 1);
+  mayStop.resolve();
+
+  await eventually('a new container runs', async () => (await running()).some((time) => time !== old));
+});

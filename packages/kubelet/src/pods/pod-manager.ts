@@ -195,7 +195,8 @@ export class PodManager {
     const worker = new PodWorker(this.#deps, pod, snapshot, () => {
       this.#workers.delete(uid);
       this.#known?.delete(uid);
-      if (isStaticPod(pod)) this.#syncStaticPods();
+      // The uid is checked, because an orphan's stand-in pod has no other sign of being static.
+      if (isStaticUid(uid)) this.#syncStaticPods();
       const again = worker.isInApi ? undefined : this.#pods.get(objectKey(pod));
       if (again?.metadata.uid === uid) this.#update(again); // MANAGER-2
     });
