@@ -29,9 +29,10 @@ suite("the base image from the machine's programs", { skip, timeout: 900_000 }, 
   before(async () => {
     stopEngine = await startEngine();
     await importCopiedBase(image);
-    // A node is privileged on podman and on rootless engines.
+    // A node is privileged on podman and on rootless engines. Only this capability matters here, and
+    // `--privileged` fails if the engine itself lacks any.
     const options = [
-      '--privileged',
+      '--cap-add=SYS_TIME',
       '--network=none',
       `--volume=${ROOT}/packages/node/src/reap.sh:/reap.sh:ro`,
     ];
