@@ -93,6 +93,58 @@ suite('a course for minikube on a lab with the docker driver', { skip, timeout: 
     assert.notEqual((await run(ask)).code, 0);
   });
 
+  test('a script can wait for the add-ons, which are ready only while they work', async () => {
+    const nginx = 'kubectl -n ingress-nginx';
+    const controller = 'pod -l app.kubernetes.io/component=controller';
+    await output(`${nginx} wait --timeout 0 --for condition=Ready ${controller}
+      minikube addons list | grep 'metrics-server.*disabled'
+      minikube addons enable metrics-server
+      kubectl -n kube-system wait --timeout 0 --for condition=Available deploy/metrics-server
+      kubectl -n kube-system logs deploy/metrics-server
+      kubectl wait ingress/web --for "jsonpath={.status.loadBalancer.ingress[0].ip}=$(minikube ip)"
+      ${nginx} logs deploy/ingress-nginx-controller | grep serving
+      kubelab why -A --name minikube-${PROFILE}`);
+    const ask = `-H 'Host: shop.example'`;
+    const url = '$(minikube service -n ingress-nginx ingress-nginx-controller --url | head -1)';
+    assert.equal(await curl(`${ask} ${url}`), 'built\n');
+    const port = await freePort();
+    const forward = `${nginx} port-forward svc/ingress-nginx-controller ${port}:80 >&2 &`;
+    const request = `soon curl -fs --noproxy '*' -m 3 ${ask} 127.0.0.1:${port}`;
+    assert.equal(await output(`${forward} ${request} || true; kill $!`), 'built\n');
+
+    const signal = (name: string) =>
+      `minikube ssh 'kill -${name} $(ps -eo pid,args | sed -n "s/^ *\\([0-9]*\\) .*[h]elpers.*--ingress-arg.*/\\1/p")'`;
+    await output(`${signal('STOP')}; ${nginx} wait --timeout 1m --for condition=Ready=false ${controller}
+      ${signal('CONT')}; ${nginx} wait --timeout 1m --for condition=Ready ${controller}`);
+
+    await output('minikube addons disable metrics-server');
+    assert.equal((await run('kubectl -n kube-system get deploy metrics-server')).code, 1);
+  });
+
+  test("ingress-nginx's own manifests replace the add-on's objects, and disabling the add-on keeps them", async () => {
+    const labels = ['name=ingress-nginx', 'instance=ingress-nginx', 'component=controller']
+      .map((label) => `app.kubernetes.io/${label.replace('=', ': ')}`)
+      .join(', ');
+    await output(`kubectl apply -f - <<EOF
+---
+{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: nginx}, spec: {controller: k8s.io/ingress-nginx}}
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: ingress-nginx-controller, namespace: ingress-nginx},
+ spec: {selector: {matchLabels: {${labels}}},
+  template: {metadata: {labels: {${labels}}}, spec: {containers: [{name: controller, image: 'web:1', imagePullPolicy: Never}]}}}}
+EOF
+      kubectl -n ingress-nginx rollout status --timeout 2m deploy/ingress-nginx-controller
+      soon sh -c 'kubectl get ingressclass kubelab -o yaml | grep was-default-class'
+      minikube addons disable ingress`);
+    assert.equal(
+      await output('kubectl get ingressclass,deploy,svc -n ingress-nginx -o name'),
+      'ingressclass.networking.k8s.io/nginx\ndeployment.apps/ingress-nginx-controller\n',
+    );
+    const template = await output(`kubectl -n ingress-nginx get deploy -o 'jsonpath={..template}'`);
+    assert.doesNotMatch(template, /hostNetwork|built-in|readinessProbe/);
+    await output('kubectl delete ingressclass/nginx namespace/ingress-nginx');
+  });
+
   test('a pod reaches a server on the host by name', () =>
     checkHostNames((script) => output(`kubectl exec web -- ${script}`)));
 

@@ -1,5 +1,5 @@
 import { IngressClass, isStatus, Pod } from '@kubelab/api';
-import { ADDON_YIELDED, webPortsOf } from '@kubelab/api/addons';
+import { ADDON_YIELDED, isBuiltInClass, webPortsOf } from '@kubelab/api/addons';
 import { type DeepReadonly, type Watched, watch } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import { CONTROLLER, keyOf } from './core/compile.ts';
@@ -61,7 +61,7 @@ export class OtherControllers {
   /** Call this whenever the classes have changed. */
   follow(classes: readonly Class[]): void {
     const { createInformers, flags, signal } = this.#deps;
-    const others = classes.filter(({ spec }) => spec.controller !== CONTROLLER);
+    const others = classes.filter((each) => !isBuiltInClass(each));
     this.#classNames = others
       .map(({ metadata }) => metadata.name)
       .toSorted()

@@ -1,9 +1,9 @@
 import { Ingress, IngressClass } from '@kubelab/api';
 import type { DeepReadonly, Informer, InformerFactory } from '@kubelab/client';
 import { contain, errorMessage, type Timer } from '@kubelab/component-base';
-import { INGRESS_ADDRESS, isIpAddress } from './core/address-service.ts';
+import { type Assignment, INGRESS_ADDRESS, isIpAddress } from './core/address-service.ts';
 import { customHeadersFrom } from './core/annotations.ts';
-import { compileRoutes, isOurs, keyOf, missingClassOf } from './core/compile.ts';
+import { classAddressOf, compileRoutes, isOurs, keyOf, missingClassOf } from './core/compile.ts';
 import { conflictsAmong } from './core/conflicts.ts';
 import { isSame } from './core/is-same.ts';
 import type { RouteTable } from './core/routes.ts';
@@ -110,7 +110,9 @@ export class RoutesWatcher {
 
   #publish(ingress: DeepReadonly<Ingress>): void {
     const { client, log } = this.#deps;
-    const { addresses, problem } = this.#deps.addresses.of(INGRESS_ADDRESS);
+    const fixed = classAddressOf(ingress, this.#classes.list());
+    const { addresses, problem }: Assignment =
+      fixed === undefined ? this.#deps.addresses.of(INGRESS_ADDRESS) : { addresses: [fixed] };
     if (problem !== undefined)
       this.#events.tell(Ingress, ingress, [{ reason: 'AddressNotAssigned', message: problem }]);
     const wanted = addresses.map((address) =>

@@ -1,4 +1,4 @@
-import { isMirrorPod, isPodTerminal, MEMBERS_SCHEDULER, Pod } from '@kubelab/api';
+import { builtInContainer, isMirrorPod, isPodTerminal, MEMBERS_SCHEDULER, Pod } from '@kubelab/api';
 import { errorMessage, type Timer } from '@kubelab/component-base';
 import type { IngressDeps } from './deps.ts';
 import type { OtherControllers } from './other-controllers.ts';
@@ -30,7 +30,7 @@ export function sharePorts(
   async function update(): Promise<void> {
     timer?.cancel();
     if (signal.aborted) return;
-    const running = pods.list().filter((pod) => !isPodTerminal(pod));
+    const running = pods.list().filter((pod) => !isPodTerminal(pod) && builtInContainer(pod) === undefined);
     const declared = running
       .flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? [])])
       .flatMap(({ ports = [] }) => ports.filter(({ protocol = 'TCP' }) => protocol === 'TCP'));

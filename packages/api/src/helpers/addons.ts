@@ -1,11 +1,18 @@
 /** What kubelab's built-in add-ons need to recognize an installed add-on, and to yield to it. */
-import type { Pod, Service } from '../generated/kinds.ts';
+import type { IngressClass, Pod, Service } from '../generated/kinds.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
 import { hostPortsOf } from './host-ports.ts';
 import { isPodTerminal } from './pods.ts';
 
 /** The reason of the event with which a built-in add-on says that it leaves an object to another one. */
 export const ADDON_YIELDED = 'BuiltInAddonYielded';
+
+/** Makes the built-in ingress controller serve another controller's class. The value is its Ingresses' address. */
+export const BUILT_IN_ADDRESS = 'kubelab.dev/built-in-address';
+
+export function isBuiltInClass({ metadata, spec }: DeepReadonly<IngressClass>): boolean {
+  return spec?.controller === 'kubelab.io/ingress' || metadata.annotations?.[BUILT_IN_ADDRESS] !== undefined;
+}
 
 /** The field manager of the built-in load balancer. */
 const OWN_MANAGER = 'kube-controller-manager';

@@ -67,14 +67,16 @@ export const BUILT_IN_CONTAINER = 'kubelab.dev/built-in-container';
 
 /**
  * Returns the name of the pod's container that kubelab replaces with a built-in component. Used for add-ons such as `coredns` in clusters
- * created by `kubelab kind`.
+ * created by `kubelab kind`, and for minikube's add-ons.
  */
 export function builtInContainer({
   metadata,
 }: {
   readonly metadata: DeepReadonly<NewMeta>;
 }): string | undefined {
-  return metadata.namespace === 'kube-system' ? metadata.annotations?.[BUILT_IN_CONTAINER] : undefined;
+  const name = metadata.annotations?.[BUILT_IN_CONTAINER];
+  const namespace = name === 'controller' ? 'ingress-nginx' : 'kube-system';
+  return metadata.namespace === namespace ? name : undefined;
 }
 
 /** Whether the pod represents a static pod, which is defined by a file on the node. */

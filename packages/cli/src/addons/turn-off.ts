@@ -8,6 +8,7 @@ import {
   resourceType,
   Service,
 } from '@kubelab/api';
+import { BUILT_IN_ADDRESS } from '@kubelab/api/addons';
 import type { KubeClient } from '@kubelab/client';
 import type { AddonSwitches } from '@kubelab/lab/plan';
 
@@ -37,10 +38,14 @@ export async function removeAddonObjects(client: KubeClient, addons: AddonSwitch
     ...(status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []),
   ]);
 
+  const ownClasses = (await client.list(IngressClass)).items
+    .flatMap(({ metadata }) => (metadata.annotations?.[BUILT_IN_ADDRESS] === undefined ? [] : metadata.name))
+    .concat(OWN_CLASS.name);
+
   const patch = { status: { loadBalancer: { ingress: null } } };
   for (const { metadata, spec, status } of (await client.list(Ingress)).items) {
     // If the load balancer is off too, the Services no longer have the addresses.
-    const isOwn = ({ ip = '' }) => spec.ingressClassName === OWN_CLASS.name || addresses.includes(ip);
+    const isOwn = ({ ip = '' }) => ownClasses.includes(spec.ingressClassName ?? '') || addresses.includes(ip);
     if (status?.loadBalancer?.ingress?.some(isOwn))
       await client.patch(Ingress, metadata, patch, { ...MERGE, subresource: 'status' });
   }

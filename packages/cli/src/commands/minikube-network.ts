@@ -1,7 +1,7 @@
 /** The commands of `kubelab minikube` that lead from this machine into the cluster. */
 import { once } from 'node:events';
 import { UsageError } from '@kubelab/component-base';
-import { openForRemoval, type OpenLab } from '@kubelab/lab';
+import { type OpenLab, openForRemoval } from '@kubelab/lab';
 import { balancerOf } from '@kubelab/lab/plan';
 import { LOOPBACK, reachableAddress, serviceUrls } from '../minikube/addresses.ts';
 import type { Handlers } from '../minikube/core/handlers.ts';
@@ -87,7 +87,7 @@ function ingressNote({ plan }: OpenLab): string {
 function noService(name: string, namespace: string): ExitError {
   const hint =
     namespace === 'ingress-nginx'
-      ? 'the ingress controller is built in: use the address that "minikube ip" prints'
+      ? 'run "minikube addons enable ingress", or use the address that "minikube ip" prints'
       : 'run "minikube service list", and select the namespace with -n';
   return new ExitError(EXIT.noService, `Service "${name}" was not found in namespace "${namespace}"`, hint);
 }

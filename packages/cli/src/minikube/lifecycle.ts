@@ -5,7 +5,6 @@ import { ifMissing, UsageError } from '@kubelab/component-base';
 import { type OpenLab, operate } from '@kubelab/lab';
 import {
   HOLLOW_NODES_MAX,
-  hasAddon,
   type MemberPlan,
   membersOf,
   type NodeMount,
@@ -74,9 +73,10 @@ export async function startProfile(
   );
 }
 
+/** As in minikube, only the storage add-on is on by default. The others work, but lack their objects. */
 export function isAddonOn(lab: OpenLab | undefined, name: string): boolean {
   const addon = SWITCHES.get(name);
-  return lab === undefined || addon === undefined || hasAddon(lab.plan, addon);
+  return addon === undefined || (lab?.plan.addons?.[addon] ?? addon === 'storage');
 }
 
 export async function switchAddon(
@@ -88,8 +88,7 @@ export async function switchAddon(
   const lab = await openProfile(profile);
   const addon = SWITCHES.get(name);
   // A switch that the plan already has may be from an interrupted command, which `up` completes.
-  if (addon === undefined || (lab.plan.addons?.[addon] === undefined && isAddonOn(lab, name) === isOn))
-    return;
+  if (addon === undefined || (addon === 'storage' && isOn && lab.plan.addons?.storage === undefined)) return;
 
   await unpause(lab);
   const settings = { addons: [`${addon}=${isOn}`] };

@@ -1,6 +1,6 @@
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab } from '@kubelab/lab';
-import { hasIngressOff, runsInPods } from '@kubelab/lab/plan';
+import { describeLab, hasIngressOff, runsInPods } from '@kubelab/lab/plan';
 import {
   FIRST_READY,
   labSite,
@@ -79,10 +79,12 @@ export async function resetToSave(name: string, options: ResetOptions, { warn }:
 async function reapplySettings(lab: OpenLab): Promise<void> {
   const { plan } = lab;
   const hasProxyOptions = runsInPods(plan, 'kube-proxy') && plan.proxyMode !== undefined;
-  if (!hasIngressOff(plan) && !hasProxyOptions) return;
+  const hasMinikubeAddons = describeLab(plan).isMinikubeProfile && plan.addons !== undefined;
+  if (!hasIngressOff(plan) && !hasProxyOptions && !hasMinikubeAddons) return;
 
   using client = await adminClient(lab);
   if (hasIngressOff(plan))
     await (await import('../addons/turn-off.ts')).removeAddonObjects(client, plan.addons ?? {});
+  if (hasMinikubeAddons) await (await import('../addons/minikube.ts')).syncMinikubeAddons(client, plan);
   if (hasProxyOptions) await (await import('../addons/install.ts')).updateProxy(client, plan);
 }

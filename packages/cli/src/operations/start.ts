@@ -46,6 +46,7 @@ import {
   READY_MS,
   rolesReady,
   storeReady,
+  until,
   type Waiter,
 } from '../cluster/wait-ready.ts';
 import { nameFlag } from '../core/text.ts';
@@ -53,6 +54,9 @@ import { ensureClusterInfo } from '../join/cluster-info.ts';
 import { refreshKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { type Reporter, SILENT, type Step } from '../reporter.ts';
 import { advertiseRegistry } from '../up/registry-hosting.ts';
+
+/** An add-on's pod may be unable to start, for example because its node is stopped. */
+const ADDONS_MS = 30_000;
 
 export interface StartedLab {
   readonly lab: OpenLab;
@@ -201,7 +205,8 @@ function startSteps(
   );
   const { addons = {} } = plan;
   const hasOwnCni = plan.cni === 'none';
-  const { managesMembers, hasEmbeddedEtcd, hasBuiltInRoles, hasBuiltInCni, canBeSaved } = describeLab(plan);
+  const { managesMembers, hasEmbeddedEtcd, hasBuiltInRoles, hasBuiltInCni, canBeSaved, isMinikubeProfile } =
+    describeLab(plan);
   const start = (members: readonly MemberPlan[], tell?: (line: string) => void) =>
     driver.start(lab, members, { tell, keepsFilesMissing: describeLab(plan).hasSystemd });
   const lost = removed.find(
@@ -305,6 +310,18 @@ function startSteps(
         title: 'Waiting for DNS',
         isSkipped: !hasBuiltInCni,
         run: (tell) => dnsReady({ ...waiter, tell }),
+      },
+    isMinikubeProfile &&
+      plan.addons !== undefined && {
+        title: 'Waiting for the add-ons',
+        async run(tell, skip) {
+          const { syncMinikubeAddons } = await import('../addons/minikube.ts');
+          using client = await adminClient(lab);
+          const brief = { ...waiter, tell, waitMs: Math.min(waiter.waitMs, ADDONS_MS) };
+          await syncMinikubeAddons(client, plan)
+            .then((check) => until('the add-ons', brief, check))
+            .catch((error: unknown) => skip(`The add-ons are not ready: ${errorMessage(error)}`));
+        },
       },
     new SaveFolder(lab.folder.images).isFirstDue &&
       canBeSaved && {

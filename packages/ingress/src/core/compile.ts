@@ -1,4 +1,5 @@
 import type { ConfigMap, Ingress, IngressClass, KubeObject, Secret } from '@kubelab/api';
+import { BUILT_IN_ADDRESS, isBuiltInClass } from '@kubelab/api/addons';
 import type { DeepReadonly } from '@kubelab/client';
 import { accessOf, CLOSED } from './access.ts';
 import {
@@ -145,12 +146,21 @@ export function isOurs(
   ingress: DeepReadonly<Ingress>,
   classes: readonly DeepReadonly<IngressClass>[],
 ): boolean {
-  const own = classes.filter(({ spec }) => spec.controller === CONTROLLER);
+  const own = classes.filter(isBuiltInClass);
   if (missingClassOf(ingress, classes) === BORROWED_CLASS) return own.length > 0;
   const name = classOf(ingress);
   return name === undefined
     ? own.some(({ metadata }) => metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === 'true')
     : own.some(({ metadata }) => metadata.name === name);
+}
+
+/** Returns the address that the Ingress's class prescribes, as the class of minikube's add-on does. */
+export function classAddressOf(
+  ingress: DeepReadonly<Ingress>,
+  classes: readonly DeepReadonly<IngressClass>[],
+): string | undefined {
+  const found = classes.find(({ metadata }) => metadata.name === classOf(ingress));
+  return found?.metadata.annotations?.[BUILT_IN_ADDRESS] || undefined;
 }
 
 /**

@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
+import { builtInContainer } from '@kubelab/api/pods';
 import {
   errorMessage,
   listen,
@@ -164,7 +165,9 @@ async function upgrade(
     if (what === 'portForward') {
       const pod = podOf(options, namespace, podName);
       // `podIP` is kubelab's own parameter. A simulated pod's address is not reachable, so its runtime rejects the connection instead.
-      const ip = options.runtime.isHollow ? null : url.searchParams.get('podIP');
+      // The built-in ingress controller listens on the pod's address, but not on its `localhost`.
+      const fallback = builtInContainer(pod) === 'controller' ? '' : null;
+      const ip = options.runtime.isHollow ? null : (url.searchParams.get('podIP') ?? fallback);
       const dial = (port: number) =>
         ip === null ? dialPod(options.runtime, pod, port) : dialPodIp(options.podIps(pod), ip, port);
       await acceptPortForward(request, socket, head, { ports: url.searchParams.getAll('port'), dial });

@@ -7,7 +7,7 @@
 import { rfc3339 } from '@kubelab/component-base';
 import type { ShownMember } from '@kubelab/lab';
 import type { ContainerStateTerminated, ContainerStatus, NewObject, Pod, PodStatus } from '@kubelab/lab/api';
-import { describeLab, hasKindObjects, type LabPlan, memberCommand, type MemberKind } from '@kubelab/lab/plan';
+import { describeLab, hasKindObjects, type LabPlan, type MemberKind, memberCommand } from '@kubelab/lab/plan';
 import type { KeptProcess } from '@kubelab/lab/processes';
 
 /**
@@ -131,7 +131,12 @@ function podNameOf(
  * Maps the name of each built-in container in a kind cluster to the component name that appears in its log lines. The API server requests
  * such a container's log under the name `<container>-<node>`.
  */
-const LOG_NAMES = Object.entries({ coredns: 'dns', 'kindnet-cni': 'network-policies' });
+const LOG_NAMES = Object.entries({
+  coredns: 'dns',
+  'kindnet-cni': 'network-policies',
+  controller: 'ingress',
+  'metrics-server': 'metrics-server',
+});
 
 /** Finds the member that a pod represents. For a node, also returns the component that the pod represents. */
 export function memberOfPod<M extends ShownMember>(

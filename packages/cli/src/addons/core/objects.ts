@@ -11,7 +11,7 @@ import {
   ServiceAccount,
   StorageClass,
 } from '@kubelab/api';
-import { defaultCorefile, DNS_PORTS, DNS_SCRAPE_ANNOTATIONS } from '@kubelab/api/cluster-dns';
+import { DNS_PORTS, DNS_SCRAPE_ANNOTATIONS, defaultCorefile } from '@kubelab/api/cluster-dns';
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
 import {
@@ -47,7 +47,7 @@ export interface AddonObject {
   readonly object: NewObject<KubeObject>;
 }
 
-function typed<T extends KubeObject>(type: ResourceType<T>, object: NewObject<T>): AddonObject {
+export function typed<T extends KubeObject>(type: ResourceType<T>, object: NewObject<T>): AddonObject {
   return { type, object };
 }
 

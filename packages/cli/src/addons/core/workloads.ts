@@ -11,7 +11,7 @@ import {
   type PodSpec,
   type Probe,
 } from '@kubelab/api';
-import { corednsDeployment, daemonSet, PROXY_LABELS, CONTROL_PLANE } from './kubeadm-workloads.ts';
+import { CONTROL_PLANE, corednsDeployment, daemonSet, PROXY_LABELS } from './kubeadm-workloads.ts';
 
 /**
  * In kind, CoreDNS runs on a control-plane node because it starts before the workers join, so tests written for kind expect DNS to survive
@@ -57,11 +57,11 @@ export function kindnetDaemonSet(): NewObject<DaemonSet> {
   );
 }
 
-function builtIn(container: string) {
+export function builtIn(container: string) {
   return { [BUILT_IN_CONTAINER]: container };
 }
 
-function podSpec(name: string, container: string, httpGet: Probe['httpGet']): PodSpec {
+export function podSpec(name: string, container: string, httpGet: Probe['httpGet']): PodSpec {
   return {
     serviceAccountName: name,
     automountServiceAccountToken: false,

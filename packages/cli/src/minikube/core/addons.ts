@@ -6,9 +6,12 @@ import type { AddonName } from '@kubelab/lab/plan';
 export const BUILT_IN: ReadonlyMap<string, string> = new Map([
   ['dashboard', `"minikube dashboard" opens kubelab's own dashboard`],
   ['default-storageclass', 'the default StorageClass is "standard"'],
-  ['ingress', 'it serves the class "nginx" on every node, and has no pods in the namespace ingress-nginx'],
+  [
+    'ingress',
+    `kubelab's controller serves the class "nginx", and the pod in ingress-nginx only represents it`,
+  ],
   ['metallb', 'load balancers get their addresses without any configuration'],
-  ['metrics-server', '"kubectl top" and autoscalers work without a metrics-server pod'],
+  ['metrics-server', 'the API server collects the metrics, and the metrics-server pod only represents it'],
   ['storage-provisioner', 'claims are provisioned without a provisioner pod'],
 ]);
 

@@ -25,8 +25,12 @@ const PROGRAM_FIELDS = [
   'securityContext',
 ] as const;
 
-export function ignoredTemplateEdit(before: Template, after: Template): string | undefined {
-  const name = builtInContainer({ metadata: { ...after.metadata, namespace: 'kube-system' } });
+export function ignoredTemplateEdit(
+  before: Template,
+  after: Template,
+  namespace = 'kube-system',
+): string | undefined {
+  const name = builtInContainer({ metadata: { ...after.metadata, namespace } });
   const [old, current] = [before, after].map(({ spec }) =>
     spec?.containers.find((each) => each.name === name),
   );

@@ -1,5 +1,5 @@
 /**
- * Add-on edit reporter — records a Warning event if an edit of a kind cluster's add-ons has no effect.
+ * Add-on edit reporter — records a Warning event if an edit of kind's or minikube's add-ons has no effect.
  * Reads: deployments, daemonsets, nodes, kube-system's configmaps (cache). Writes: events.
  */
 import { ConfigMap, DaemonSet, Deployment, Node } from '@kubelab/api';
@@ -15,11 +15,11 @@ export const kindAddons: readonly Registration[] = [
     name: 'addon-edit-reporter',
     // The reporter only writes Events, so it reuses an existing service account that has this permission.
     account: 'daemon-set-controller',
-    make: (deps, { flags }) => (flags['kind-addons'] ? addonEditReporter(deps) : undefined),
+    make: (deps, { flags }) => addonEditReporter(deps, flags['kind-addons']),
   },
 ];
 
-function addonEditReporter({ informers, events }: ControllerDeps): ControllerSpec {
+function addonEditReporter({ informers, events }: ControllerDeps, isKind: boolean): ControllerSpec {
   const nodes = informers.of(Node);
   const isHollow = () =>
     nodes.list().every(({ status }) => status?.nodeInfo?.containerRuntimeVersion.startsWith('hollow:'));
@@ -27,8 +27,7 @@ function addonEditReporter({ informers, events }: ControllerDeps): ControllerSpe
     if (message !== undefined) events.event(object, 'Warning', 'EditHasNoEffect', message);
   };
   const onUpdate = (before: Workload, after: Workload) => {
-    if (after.metadata.namespace === NAMESPACE)
-      warn(after, ignoredTemplateEdit(before.spec.template, after.spec.template));
+    warn(after, ignoredTemplateEdit(before.spec.template, after.spec.template, after.metadata.namespace));
   };
   return {
     name: 'addon-edit-reporter',
@@ -37,6 +36,7 @@ function addonEditReporter({ informers, events }: ControllerDeps): ControllerSpe
     watch() {
       informers.of(Deployment).addHandler({ onUpdate });
       informers.of(DaemonSet).addHandler({ onUpdate });
+      if (!isKind) return;
       informers
         .filtered(ConfigMap, { namespace: NAMESPACE })
         .addHandler({ onUpdate: (before, after) => warn(after, ignoredConfigEdit(before, after, isHollow)) });

@@ -1,6 +1,6 @@
 /** Explains why an Ingress does not route requests. */
 import type { Event, Ingress, IngressClass, Pod } from '@kubelab/api';
-import { ADDON_YIELDED, webPortsOf } from '@kubelab/api/addons';
+import { ADDON_YIELDED, isBuiltInClass, webPortsOf } from '@kubelab/api/addons';
 import { isPodReady } from '@kubelab/api/pods';
 import { advise, change } from './changes.ts';
 import { hasEnforcerNote } from './cni-plugin.ts';
@@ -26,7 +26,7 @@ import type { Known, Lookup, Rules } from './rules.ts';
 import { type Backends, gatherBackends } from './service.ts';
 import { checkTlsSecrets } from './tls-secret.ts';
 
-export const isOwnClass = ({ spec }: IngressClass) => spec?.controller === 'kubelab.io/ingress';
+export const isOwnClass = (one: IngressClass) => isBuiltInClass(one);
 
 interface Related extends Backends {
   classes: readonly IngressClass[] | undefined;
