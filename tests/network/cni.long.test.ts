@@ -21,6 +21,7 @@ const WAIT_MS = 90_000;
 /**
  * Works like kindnet. `NETWORKS` has one `name,podCIDR,address` entry for each node. Without the masquerading, the
  * API server would answer pods through the host's route to the pod network, which may lead to another lab.
+ * It uses iptables, because nft 1.0 crashes when it reads the sets that the node's newer nft has written.
  */
 const INSTALL = `#!/bin/busybox sh
 set -e
@@ -31,9 +32,7 @@ for node in $NETWORKS; do
   set -- $(echo $node | busybox tr , ' ')
   if [ $1 = $NODE ]; then own=$2; else busybox ip route replace $2 via $3; fi
 done
-nft add table ip test-cni
-nft 'add chain ip test-cni out { type nat hook postrouting priority 100; }'
-nft add rule ip test-cni out ip saddr 10.244.0.0/16 ip daddr != 10.244.0.0/16 masquerade
+iptables-nft -t nat -A POSTROUTING -s 10.244.0.0/16 ! -d 10.244.0.0/16 -j MASQUERADE
 busybox cat > /etc/cni/net.d/new <<END
 {"cniVersion": "0.4.0", "name": "test", "plugins": [
   {"type": "ptp", "ipam": {"type": "host-local", "subnet": "$own", "routes": [{"dst": "0.0.0.0/0"}]}},
@@ -204,7 +203,7 @@ function testOwnPlugin(driver: string): void {
     await writeTestImage(web, busybox ?? '');
     await writeDebianImage(plugin, {
       name: PLUGIN_IMAGE,
-      packages: ['containernetworking-plugins', 'busybox-static', 'nftables'],
+      packages: ['containernetworking-plugins', 'busybox-static', 'iptables'],
       files: { 'install.sh': INSTALL },
       command: ['/install.sh'],
     });
