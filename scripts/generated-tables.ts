@@ -4,6 +4,9 @@ import { type Feature, FEATURE_GAPS, KNOWN_FEATURES } from '@kubelab/component-b
 import { type Choice, REQUIREMENTS } from '@kubelab/lab/plan';
 import { parse } from 'yaml';
 import { conditionText, GAPS } from '../packages/apiserver/src/unimplemented/gaps.ts';
+import { KIND } from '../packages/cli/src/kind/core/commands.ts';
+import { MINIKUBE } from '../packages/cli/src/minikube/core/commands.ts';
+import type { Tool } from '../packages/cli/src/stand-in/core/command-line.ts';
 import { flagText } from '../packages/cli/src/up/compatibility.ts';
 import { CAUSES, SEVERITIES } from '../packages/inspect/src/core/why/causes.ts';
 import { read } from './excerpts.ts';
@@ -80,6 +83,33 @@ function requirements(): Rows {
   ];
 }
 
+/** Lists what happens to every command and flag of a tool that kubelab stands in for. */
+function decisions(tool: Tool): Rows {
+  const dashed = (names: readonly string[]) => codes(names.map((name) => `--${name}`));
+  const paths = ['', ...Object.keys({ ...tool.commands, ...tool.rejected }).toSorted()];
+  const rows = paths.flatMap((path) => {
+    const aliases = Object.keys(tool.aliases).filter((alias) => tool.aliases[alias] === path);
+    const command = path === '' ? 'every command' : codes([path, ...aliases]);
+    const advice = tool.rejected[path];
+    if (advice !== undefined) return [[command, '', `Rejected: ${advice}`]];
+
+    const own = Object.keys(tool.commands[path]?.flags ?? tool.globalFlags).filter(
+      (name) => name !== 'serve',
+    );
+    const others = (tool.decisions[path] ?? []).map(({ verdict, why, flags }) => [
+      '',
+      dashed(
+        flags.map(({ name, usual }) =>
+          verdict !== 'accepted' && usual[0] === 'true' ? `${name}=false` : name,
+        ),
+      ),
+      `${verdict[0]?.toUpperCase()}${verdict.slice(1)}: ${why}`,
+    ]);
+    return [[command, dashed(own), 'Supported'], ...others];
+  });
+  return [['Command', 'Flags', 'Decision'], ...rows];
+}
+
 /** Each entry returns the rows of one table, or Markdown with several tables. */
 const TABLES: Readonly<Record<string, () => Rows | string>> = {
   'command-flags': () => flagReference('commands'),
@@ -91,7 +121,9 @@ const TABLES: Readonly<Record<string, () => Rows | string>> = {
   'fields-missing-without-warning': () => listedAs('missing-without-warning'),
   'fields-stored-for-others': () => listedAs('stored-for-others'),
   'fields-unused-upstream': () => listedAs('unused-upstream'),
+  'kind-decisions': () => decisions(KIND),
   metrics: metricReference,
+  'minikube-decisions': () => decisions(MINIKUBE),
   'why-causes': () => [
     ['Cause', 'Meaning', 'In a scan'],
     ...Object.entries(CAUSES).map(([name, { meaning, severity, noteFor }]) => [

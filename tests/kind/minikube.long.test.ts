@@ -17,6 +17,8 @@ const BASE = `${PROFILE}-base:1`;
 const BUILT = `${PROFILE}-built:1`;
 /** Repeats a command until it succeeds, because new Services and pods need a moment. */
 const SOON = 'soon() { for _ in $(seq 90); do "$@" && return; sleep 1; done; return 1; }';
+/** Starts a tunnel in the background, and waits until it has published the ports. */
+const TUNNEL = 'tunnel() { : >tunnel.log; minikube tunnel >tunnel.log & soon grep -q Ctrl tunnel.log; }';
 
 suite('a course for minikube on a lab with the docker driver', { skip, timeout: 1_500_000 }, () => {
   const caller = new KindCaller('docker');
@@ -40,7 +42,10 @@ suite('a course for minikube on a lab with the docker driver', { skip, timeout: 
         'kubelab minikube --install bin; minikube config set memory 3g; mkdir shared; echo one >shared/file',
       );
       assert.equal((await run('minikube status')).code, 85);
-      const { code, stderr } = await run(`minikube start --driver=docker --cpus=2 --disk-size=30g \\
+      const { code, stderr } =
+        await run(`minikube start --driver=docker --cpus=2 --disk-size=30g --bootstrapper=kubeadm \\
+      --extra-config=kubelet.authentication-token-webhook=true --extra-config=scheduler.bind-address=0.0.0.0 \\
+      --service-cluster-ip-range=10.112.0.0/16 \\
       --extra-config=kubelet.max-pods=50 --mount --mount-string="$(pwd)/shared:/course"`);
       assert.equal(code, 0, stderr);
       assert.match(stderr, /--disk-size is ignored/);
@@ -55,6 +60,22 @@ suite('a course for minikube on a lab with the docker driver', { skip, timeout: 
         `${PROFILE}\ntype: Control Plane\nhost: Running\nkubelet: Running\napiserver: Running\nkubeconfig: Configured\n\n`,
       );
       assert.match(await output('minikube profile list'), new RegExp(`\\| ${PROFILE} +\\| docker .*Running`));
+      assert.equal(await output(`kubectl get svc kubernetes -o 'jsonpath={.spec.clusterIP}'`), '10.112.0.1');
+      assert.partialDeepStrictEqual(
+        JSON.parse(await output('minikube profile list -o json --user=skaffold')),
+        {
+          valid: [
+            {
+              Name: PROFILE,
+              Status: 'OK',
+              Config: { Nodes: [{ IP: (await output('minikube ip')).trim() }] },
+            },
+          ],
+        },
+      );
+      assert.partialDeepStrictEqual(JSON.parse(await output('minikube version --output=json')), {
+        minikubeVersion: 'v1.38.1',
+      });
     },
   );
 
@@ -70,7 +91,25 @@ suite('a course for minikube on a lab with the docker driver', { skip, timeout: 
       docker ps | grep k8s_web_web
       eval $(minikube docker-env -u)
       test -z "$(docker images -q web:1)"`);
-    assert.match(await output('minikube image ls'), /^web:1$/m);
+    assert.match(await output('minikube image ls'), /^docker.io\/library\/web:1$/m);
+  });
+
+  test('an image can be tagged, saved, removed and loaded again', async () => {
+    await output(
+      `minikube image tag web:1 copy:1; minikube image save copy:1 copy.tar; minikube image rm copy:1`,
+    );
+    assert.doesNotMatch(await output('minikube image ls --format table'), /copy/);
+    await output('minikube image load - --overwrite <copy.tar');
+    assert.match(await output('minikube image ls --format json'), /"docker.io\/library\/copy:1"/);
+
+    // A pod that must not pull would get a loaded image from the lab's store.
+    await output(`minikube image rm copy:1 missing:1; kubectl run copy --image copy:1 --image-pull-policy Never
+      kubectl wait pod/copy --for 'jsonpath={.status.containerStatuses[0].state.waiting.reason}=ErrImageNeverPull'
+      kubectl expose pod copy --type NodePort --port 80`);
+    assert.equal((await run('minikube service copy --url --wait 0')).code, 115);
+    assert.equal((await run('minikube image save copy:1 copy.tar || test -s copy.tar && exit 9')).code, 9);
+    assert.match((await run('minikube image load 127.0.0.1:1/absent:1')).stderr, /and cannot be pulled/);
+    await output('kubectl delete pod,svc copy');
   });
 
   test('ip, service, tunnel and the ingress add-on lead to the pod', async () => {
@@ -85,11 +124,14 @@ suite('a course for minikube on a lab with the docker driver', { skip, timeout: 
       await output('minikube service list'),
       /\| default +\| web +\| \d+ +\| http:\/\/[\d.]+:3\d+ +\|/,
     );
+    assert.equal(await output('minikube service kubernetes --url'), '');
+    assert.match(await output('minikube service list -o json'), /"Name":"web","URLs":\["http:/);
     assert.equal((await run('minikube service missing --url')).code, 115);
 
     const ask = `curl -fs --noproxy '*' -m 3 127.0.0.1:${port}`;
     assert.notEqual((await run(ask)).code, 0);
-    assert.equal(await output(`minikube tunnel >&2 & soon ${ask} || true; kill $!; wait $!`), 'built\n');
+    const tunnels = `${TUNNEL}; tunnel; first=$!; tunnel; kill $first; wait $first`;
+    assert.equal(await output(`${tunnels}; soon ${ask} || true; kill $!; wait $!`), 'built\n');
     assert.notEqual((await run(ask)).code, 0);
   });
 
@@ -151,6 +193,7 @@ EOF
   test('dashboard, logs, ssh and cp work on the first node', async () => {
     assert.match(await output('minikube dashboard --url'), /^http:\/\/\S+\?key=\S+\n$/);
     assert.match(await output('minikube logs'), /"component":"kubelet"/);
+    assert.equal(await output('minikube logs -n 3 --file log; wc -l <log'), '3\n');
     assert.equal(await output(`minikube ssh 'sudo cat /course/file | wc -l; hostname'`), `1\n${PROFILE}\n`);
     assert.equal(
       await output(`minikube cp shared/file /root/copy; echo 'sudo -i cat copy' | minikube ssh`),
@@ -160,12 +203,14 @@ EOF
   });
 
   test('a new node gets the mounts and the images, and mount adds a folder to every node', async () => {
-    await output(`minikube node add; docker load -i base.tar; minikube image build -t ${BUILT} app`);
+    await output(
+      `minikube node add; docker load -i base.tar; minikube image build -t ${BUILT} app --build-opt label=a=b,c`,
+    );
     assert.match(
       await output('minikube node list'),
       new RegExp(`^${PROFILE}\\t[\\d.]+\\n${PROFILE}-m02\\t[\\d.]+\\n$`),
     );
-    await output(`minikube ssh -n m02 docker image inspect ${BUILT}`);
+    assert.match(await output(`minikube ssh -n m02 docker image inspect ${BUILT}`), /"a": "b,c"/);
 
     await output('mkdir later; echo two >later/file; minikube mount later:/later');
     for (const node of [PROFILE, 'm02'])
@@ -179,11 +224,20 @@ EOF
   test('a paused or stopped cluster says so, and starts again with its objects and files', async () => {
     await output('minikube pause');
     assert.partialDeepStrictEqual(await run('minikube status -f {{.Host}}'), { code: 3, stdout: 'Paused' });
-    await output('minikube unpause; minikube status; minikube stop');
+    await output(`${TUNNEL}; minikube unpause; minikube status; tunnel; minikube stop; kill $!; wait $!`);
     assert.equal((await run('minikube status')).code, 7);
     assert.equal((await run('minikube ip')).code, 83);
 
-    await output('minikube start; kubectl get pod web; minikube ssh cat /course/file');
+    await output('kubectl config unset current-context');
+    const events = (await output('minikube start -o json --keep-context --namespace shop'))
+      .trim()
+      .split('\n');
+    assert.partialDeepStrictEqual(
+      events.map((line) => JSON.parse(line) as unknown),
+      [{ type: 'io.k8s.sigs.minikube.step', data: { name: 'Done' } }],
+    );
+    assert.match(await output('kubectl config get-contexts --no-headers'), /^ +\S+ +\S+ +\S+ +shop\n$/);
+    await output('minikube kubectl -- get pod web -n default; minikube ssh cat /course/file');
     assert.partialDeepStrictEqual(JSON.parse(await output('minikube status -o json')), {
       APIServer: 'Running',
     });

@@ -11,28 +11,41 @@ export const docker = defineNodeCommand({
   summary: "Runs docker against a node's own engine: kubelab docker node-1 -- ps",
   flags: {},
   hint: () => 'only nodes have a container engine',
-  async run(lab, node, { rest }) {
-    if (lab.plan.runtime === 'crio')
-      throw new UsageError(`${node.name} runs CRI-O, not Docker`, `use "kubelab crictl ${node.name} -- ps"`);
-    const args = rest.length === 0 ? ['ps'] : rest;
-    if (lab.plan.runtime === 'containerd') return runOnContainerd(lab, node, args);
-    return runHere(await lab.driver.dockerCommand(lab, node, args, { isHere: true }));
-  },
+  run: (lab, node, { rest }) =>
+    withNodeDocker(lab, node, rest.length === 0 ? ['ps'] : rest, { isHere: true }, runHere),
 });
+
+/** Calls `use` with the command that runs `docker ARGS` against a node's engine. */
+export async function withNodeDocker<T>(
+  lab: OpenLab,
+  node: MemberPlan,
+  args: readonly string[],
+  options: { readonly isHere?: boolean },
+  use: (command: readonly string[]) => Promise<T>,
+): Promise<T> {
+  if (lab.plan.runtime === 'crio')
+    throw new UsageError(`${node.name} runs CRI-O, not Docker`, `use "kubelab crictl ${node.name} -- ps"`);
+  const runAt = async (socket?: string) =>
+    use(await lab.driver.dockerCommand(lab, node, args, { ...options, ...(socket && { socket }) }));
+  return lab.plan.runtime === 'containerd' ? runOnContainerd(lab, node, runAt) : runAt();
+}
 
 /**
  * Runs the Docker client against a containerd node. containerd does not serve the Docker API, so a server on the node translates the
  * requests until the client exits.
  */
-async function runOnContainerd(lab: OpenLab, node: MemberPlan, args: readonly string[]): Promise<number> {
+async function runOnContainerd<T>(
+  lab: OpenLab,
+  node: MemberPlan,
+  runAt: (socket: string) => Promise<T>,
+): Promise<T> {
   const [command = '', ...words] = await lab.driver.kubelabOnNode(lab, node, ['docker-api']);
   // The server is detached so that Ctrl+C only reaches the client, which may still need the server to clean up.
   const server = spawn(command, words, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
   const ignore = () => undefined;
   process.on('SIGINT', ignore);
   try {
-    const socket = await socketOf(server, node);
-    return await runHere(await lab.driver.dockerCommand(lab, node, args, { socket, isHere: true }));
+    return await runAt(await socketOf(server, node));
   } finally {
     process.off('SIGINT', ignore);
     server.stdin?.end();

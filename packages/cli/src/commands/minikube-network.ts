@@ -1,13 +1,14 @@
 /** The commands of `kubelab minikube` that lead from this machine into the cluster. */
 import { once } from 'node:events';
 import { UsageError } from '@kubelab/component-base';
-import { type OpenLab, openForRemoval } from '@kubelab/lab';
+import type { OpenLab } from '@kubelab/lab';
 import { balancerOf } from '@kubelab/lab/plan';
-import { LOOPBACK, reachableAddress, serviceUrls } from '../minikube/addresses.ts';
+import { isNetworkHidden } from '../cluster/direct-access.ts';
+import { hasRunningPod, LOOPBACK, reachableAddress, serviceUrls } from '../minikube/addresses.ts';
 import type { Handlers } from '../minikube/core/handlers.ts';
-import { barTable, EXIT, ExitError } from '../minikube/core/output.ts';
+import { barTable, EXIT, ExitError, isJson } from '../minikube/core/output.ts';
 import { openRunning } from '../minikube/profiles.ts';
-import { setPublishing } from '../operations/publish.ts';
+import { closeTunnel, openTunnel } from '../minikube/tunnel.ts';
 import { tell, warn } from '../terminal.ts';
 import { open, openBrowser } from './open.ts';
 
@@ -38,6 +39,9 @@ export const NETWORK_HANDLERS: Handlers<'ip' | 'service' | 'service list' | 'tun
     const services = all.filter(({ name }) => flags.all === true || words.includes(name));
     const [first] = services;
     if (words.length === 1 && first?.ports.length === 0) {
+      // On Linux, minikube exits here, so a script that captures the output does not expect to wait.
+      if (flags.url === true && !process.stdout.isTTY && !(await isNetworkHidden(lab)))
+        return warn(`warning: the Service "${first.name}" has no node port: use "kubectl port-forward"`);
       const target = [`svc/${first.name}`, '--namespace', namespace, '--name', lab.plan.name];
       return open.run([...target, ...(flags.url === true ? ['--url'] : [])]);
     }
@@ -48,18 +52,41 @@ export const NETWORK_HANDLERS: Handlers<'ip' | 'service' | 'service list' | 'tun
     process.stdout.write(
       flags.url === true ? urls.map((url) => `${url}\n`).join('') : serviceTable(services),
     );
+    for (const { name, selector, ports } of services)
+      if (
+        selector &&
+        ports.length > 0 &&
+        !(await hasRunningPod(lab, namespace, selector, (flags.wait ?? 2) * 1000))
+      )
+        throw new ExitError(
+          EXIT.noService,
+          `no running pod for service ${name} found`,
+          `run "kubectl get pods -n ${namespace} -l ${selector}", or wait longer with --wait SECONDS`,
+        );
     if (flags.url !== true && process.stdout.isTTY) for (const url of urls) openBrowser(url);
     return 0;
   },
 
   async 'service list'({ profile, flags }) {
-    process.stdout.write(serviceTable(await serviceUrls(await openRunning(profile), flags.namespace)));
+    const asJson = isJson(flags.output);
+    const services = await serviceUrls(
+      await openRunning(profile),
+      flags.namespace || undefined,
+      flags.format,
+    );
+    const entries = services.map(({ namespace, name, ports }) => ({
+      Namespace: namespace,
+      Name: name,
+      URLs: ports.map(({ url }) => url),
+      PortNames: ports.length === 0 ? ['No node port'] : ports.map(({ target }) => target),
+    }));
+    process.stdout.write(asJson ? `${JSON.stringify(entries)}\n` : serviceTable(services));
   },
 
   async tunnel({ profile }) {
     const lab = await openRunning(profile);
     const interrupted = Promise.race(['SIGINT', 'SIGTERM', 'SIGHUP'].map((signal) => once(process, signal)));
-    for (const { kind, namespace, name, hostPort, problem } of await setPublishing(lab, 'all'))
+    for (const { kind, namespace, name, hostPort, problem } of await openTunnel(lab))
       if (kind === 'load balancer port')
         tell(`${namespace}/${name}: ${problem ?? `${LOOPBACK}:${hostPort}`}`);
     tell(
@@ -69,8 +96,7 @@ export const NETWORK_HANDLERS: Handlers<'ip' | 'service' | 'service list' | 'tun
     // Signal handlers alone do not keep the process alive.
     using _timer = setInterval(() => undefined, 1 << 30);
     await interrupted;
-    const latest = await openForRemoval(lab.plan.name);
-    if (latest !== undefined) await setPublishing(latest, lab.plan.publishServices ?? 'none');
+    await closeTunnel(lab);
   },
 
   async dashboard({ profile, flags }) {

@@ -1,20 +1,21 @@
-/** The commands of `kubelab minikube` that act on nodes and their images. */
-import { resolve } from 'node:path';
+/** The commands of `kubelab minikube` that act on nodes. */
+import { writeFile } from 'node:fs/promises';
+import { text as readText } from 'node:stream/consumers';
 import { UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { describeLab, membersOf } from '@kubelab/lab/plan';
-import { runHere } from '@kubelab/lab/processes';
+import { outputOf, runHere } from '@kubelab/lab/processes';
 import type { Command } from '../command.ts';
 import { toHostEngine, toNodeEngine } from '../core/docker-env.ts';
 import { nameFlag } from '../core/text.ts';
 import { nodeAddresses } from '../minikube/addresses.ts';
 import type { Handlers, Input } from '../minikube/core/handlers.ts';
+import { formatOf } from '../minikube/core/output.ts';
 import { serveRelay, shellLines, startRelay } from '../minikube/docker-env.ts';
 import { startProfile } from '../minikube/lifecycle.ts';
 import { nodeOf, openProfile, openRunning, profileFlag } from '../minikube/profiles.ts';
-import { tell, terminalReporter, warn } from '../terminal.ts';
-import { docker } from './docker.ts';
-import { load } from './load.ts';
+import { serialize } from '../minikube/serialize.ts';
+import { tell, warn } from '../terminal.ts';
 import { logs } from './logs.ts';
 import { removeNode } from './remove.ts';
 import { cp } from './shell.ts';
@@ -29,7 +30,7 @@ cd && exec bash "$@"`;
 /** `node delete` gives pods one second to exit, as minikube does, and then waits this long for the kubelet. */
 const DRAIN_MS = 5000;
 
-type Names = 'ssh' | 'cp' | 'mount' | 'logs' | 'docker-env' | `image ${'load' | 'build' | 'ls' | 'list'}`;
+type Names = 'ssh' | 'cp' | 'mount' | 'logs' | 'docker-env';
 
 export const NODE_HANDLERS: Handlers<Names | `node ${'add' | 'list' | 'start' | 'stop' | 'delete'}`> = {
   async ssh({ profile, flags, words }) {
@@ -45,26 +46,42 @@ export const NODE_HANDLERS: Handlers<Names | `node ${'add' | 'list' | 'start' | 
     return cp.run(['--name', lab.plan.name, source, hasNode ? target : `${nodeOf(lab).name}:${target}`]);
   },
 
-  async mount({ profile, words: [text] }) {
+  async mount({ profile, flags, words: [text], report }) {
+    if (flags.kill === true)
+      return tell('There is no mount process. Mounts stay until you delete the cluster.');
     await openWithContainers(profile);
     if (!text) throw new UsageError('the folder is missing', 'use HOST_PATH:NODE_PATH');
-    await startProfile(profile, { 'mount-string': text }, terminalReporter(), { keepsStopped: true });
+    await startProfile(profile, { 'mount-string': text }, report, { keepsStopped: true });
     tell(`Mounted ${text}. The mount is permanent, so this command does not have to keep running.`);
   },
 
   async logs({ profile, flags }) {
     const lab = await openProfile(profile);
-    return logs.run([
-      '--name',
-      lab.plan.name,
-      nodeOf(lab, flags.node).name,
-      `--follow=${flags.follow === true}`,
-    ]);
+    // Up to version 0.6, -n selected the node.
+    const length = /^\d+$/.test(flags.length ?? '') ? Number(flags.length) : undefined;
+    const node = nodeOf(lab, flags.node ?? (length === undefined ? flags.length : undefined));
+    if (flags.follow === true && flags.file)
+      throw new UsageError('--follow cannot be used with --file', 'redirect the output instead');
+    if (flags.follow === true || (!flags.file && !length))
+      return logs.run(['--name', lab.plan.name, node.name, `--follow=${flags.follow === true}`]);
+
+    const log = await readText(outputOf(await lab.driver.logCommand(lab, node, false)));
+    const lines = log
+      .split(/^/m)
+      .slice(length ? -length : 0)
+      .join('');
+    return flags.file ? writeFile(flags.file, lines) : void process.stdout.write(lines);
   },
 
   async 'docker-env'({ profile, flags }) {
-    if (flags.unset === true)
-      return void process.stdout.write(shellLines(toHostEngine(process.env), flags.shell));
+    const format = formatOf(flags.output, ['text', 'json', 'yaml']);
+    const shell = flags.output ? 'none' : flags.shell;
+    const print = async (variables: Readonly<Record<string, string | undefined>>) =>
+      void process.stdout.write(
+        format === 'text' ? shellLines(variables, shell) : await serialize(variables, format),
+      );
+    if (flags.unset === true) return print(toHostEngine(process.env));
+
     // Opening a lab may change DOCKER_HOST.
     const env = { ...process.env };
     const lab = await openRunning(profile);
@@ -74,29 +91,14 @@ export const NODE_HANDLERS: Handlers<Names | `node ${'add' | 'list' | 'start' | 
         `Only the node ${nodeOf(lab).name} gets the images that you build. For all nodes, use "minikube image build".`,
       );
 
-    process.stdout.write(shellLines(toNodeEngine(env, await startRelay(lab), profile), flags.shell));
-    if (flags.shell !== 'none')
+    await print(toNodeEngine(env, await startRelay(lab), profile));
+    if (shell !== 'none')
       tell(`# To use these variables, run: eval $(minikube docker-env${profileFlag(profile)})`);
   },
 
-  async 'image load'({ profile, words }) {
-    return load.run(['--name', (await openRunning(profile)).plan.name, ...words]);
-  },
-
-  async 'image build'({ profile, flags: { tag, file }, words: [context = ''] }) {
-    if (!tag) throw new UsageError('the image needs a name', 'add --tag NAME');
-    const { plan } = await openRunning(profile);
-    const dockerfile = file === undefined ? [] : ['--file', resolve(context, file)];
-    const code = await runHere(['docker', 'build', '--tag', tag, ...dockerfile, '--', context]);
-    return code === 0 ? load.run(['--name', plan.name, tag]) : code;
-  },
-
-  'image ls': listImages,
-  'image list': listImages,
-
-  async 'node add'({ profile }) {
+  async 'node add'({ profile, report }) {
     const nodes = membersOf((await openRunning(profile)).plan, 'node').length + 1;
-    const { lab } = await startProfile(profile, { nodes }, terminalReporter(), { keepsStopped: true });
+    const { lab } = await startProfile(profile, { nodes }, report, { keepsStopped: true });
     tell(`Added ${membersOf(lab.plan, 'node').at(-1)?.name} to the cluster "${profile}"`);
   },
 
@@ -123,18 +125,6 @@ async function openWithContainers(profile: string): Promise<OpenLab> {
     'a hollow node has no file system or shell',
     'create a cluster with "--driver docker"',
   );
-}
-
-async function listImages({ profile }: Input): Promise<number> {
-  const lab = await openRunning(profile);
-  return docker.run([
-    '--name',
-    lab.plan.name,
-    nodeOf(lab).name,
-    '--',
-    'images',
-    '--format={{.Repository}}:{{.Tag}}',
-  ]);
 }
 
 async function namedNode({ profile, words: [node] }: Input) {

@@ -31,6 +31,13 @@ interface Entry {
 }
 export type Kubeconfig = { readonly [CURRENT]?: string } & { readonly [list in ListName]?: readonly Entry[] };
 
+export interface ContextOptions {
+  readonly restoresPrevious?: boolean;
+  /** True if the current context stays as it is. */
+  readonly keepsCurrent?: boolean | undefined;
+  readonly namespace?: string | undefined;
+}
+
 /**
  * Adds the cluster and the user of the lab's kubeconfig (`own`) under this name, with a context, and makes that
  * current. Entries that exist keep the user's settings, such as the namespace or other credentials.
@@ -40,10 +47,12 @@ export function addContext(
   file: string,
   own: Kubeconfig,
   name: string,
-  { restoresPrevious = true } = {},
+  { restoresPrevious = true, keepsCurrent = false, namespace }: ContextOptions = {},
 ): string {
   const config = new KubeconfigText(withRenewedCredentials(text, JSON.stringify(own)), file);
   config.complete(own, { cluster: name, user: name, context: name });
+  if (namespace) config.setNamespace(name, namespace);
+  if (keepsCurrent) return config.toString();
 
   const previous = config.value()[CURRENT] ?? '';
   if (restoresPrevious && previous !== '' && previous !== name) config.notePrevious(name, previous);
@@ -156,6 +165,10 @@ class KubeconfigText {
     this.#skipInHistory(name);
     const extensions = [{ name: PREVIOUS, extension: { name: previous } }];
     this.#merge('contexts', name, { extensions });
+  }
+
+  setNamespace(context: string, namespace: string): void {
+    this.#merge('contexts', context, { namespace });
   }
 
   setCurrent(name: string): void {

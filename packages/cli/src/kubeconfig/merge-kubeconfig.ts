@@ -12,7 +12,7 @@ import { type DriverLab, labHome } from '@kubelab/lab';
 import { adminKubeconfig } from '@kubelab/lab/folder';
 import { describeLab, type LabPlan, machineName } from '@kubelab/lab/plan';
 import { ownStream, writeUserFile } from '../write-user-file.ts';
-import type { Kubeconfig } from './kubeconfig-text.ts';
+import type { ContextOptions, Kubeconfig } from './kubeconfig-text.ts';
 
 const LOCK_TRIES = 40;
 const LOCK_POLL_MS = 50;
@@ -27,14 +27,14 @@ const OWN_ENTRY = /name"?: *"?kubelab[-.]/;
  * Adds the lab's context to the user's kubeconfig, makes it the current one and returns its name. Other
  * contexts are kept, so the lab's `context` setting applies only if no other cluster uses that name.
  */
-export async function mergeIntoKubeconfig(lab: DriverLab): Promise<string> {
+export async function mergeIntoKubeconfig(lab: DriverLab, options?: ContextOptions): Promise<string> {
   const [{ plan }, path, own] = [lab, userKubeconfig(), await ownEntries(lab)];
   const { addContext, isNameTaken } = await import('./kubeconfig-text.ts');
   const [before, { context }] = [await savedText(path), plan];
   const isFree = context !== undefined && !isNameTaken(before, path, own, context);
   const [name = contextName(plan)] = isFree ? [context] : await ownContexts(plan, before, path);
   const cluster = { ...own.clusters?.[0]?.cluster, ...(name === context && { extensions: [markOf(plan)] }) };
-  const add = (text: string) => addContext(text, path, { ...own, clusters: [{ cluster }] }, name);
+  const add = (text: string) => addContext(text, path, { ...own, clusters: [{ cluster }] }, name, options);
 
   await mkdir(dirname(path), { recursive: true });
   await changeKubeconfig(path, add, { keepsOriginal: true });

@@ -1,5 +1,6 @@
 /** Finds the addresses at which this machine reaches a lab's nodes and Services. */
-import { Node, Service } from '@kubelab/api';
+import { setTimeout as delay } from 'node:timers/promises';
+import { Node, Pod, Service } from '@kubelab/api';
 import type { OpenLab } from '@kubelab/lab';
 import { adminClient } from '../cluster/clients.ts';
 import { isNetworkHidden } from '../cluster/direct-access.ts';
@@ -34,6 +35,16 @@ export async function reachableAddress(lab: OpenLab, node?: string): Promise<str
   return address;
 }
 
+/** Waits until a pod that matches the selector is running, and reports whether there is one. */
+export async function hasRunningPod(lab: OpenLab, namespace: string, labelSelector: string, waitMs: number) {
+  using client = await adminClient(lab);
+  for (const startMs = performance.now(); ; await delay(200)) {
+    const { items } = await client.list(Pod, { namespace, labelSelector });
+    if (items.some(({ status }) => status?.phase === 'Running')) return true;
+    if (performance.now() - startMs >= waitMs) return false;
+  }
+}
+
 /** Returns the Services of a namespace, or of all, with one URL for each node port that this machine can reach. */
 export async function serviceUrls(
   lab: OpenLab,
@@ -50,6 +61,9 @@ export async function serviceUrls(
   return items.map(({ metadata, spec }) => ({
     namespace: metadata.namespace ?? '',
     name: metadata.name,
+    selector: Object.entries(spec.selector ?? {})
+      .map((pair) => pair.join('='))
+      .join(','),
     ports: (spec.ports ?? []).flatMap(({ name = '', port, nodePort }) => {
       if (!nodePort || !isOpen(nodePort)) return [];
       const url = fillIn(format, { IP: host.includes(':') ? `[${host}]` : host, Port: nodePort, Name: name });

@@ -71,14 +71,16 @@ async function relay(lab: OpenLab, socket: Socket): Promise<void> {
 
 /** Each command ends with a semicolon, because an unquoted `eval $(…)` joins the lines. */
 export function shellLines(variables: Readonly<Record<string, string | undefined>>, shell = 'sh'): string {
-  if (!/^(sh|bash|zsh|none)$/.test(shell))
+  if (!/^(sh|bash|zsh|none|)$/.test(shell))
     throw new UsageError(
       `--shell ${shell} is not supported`,
       'use --shell none, and set the variables yourself',
     );
   const line = ([name, value]: [string, string | undefined]) => {
     if (shell === 'none') return value === undefined ? `${name}\n` : `${name}=${value}\n`;
-    return value === undefined ? `unset ${name};\n` : `export ${name}=${shellQuote(value)};\n`;
+    if (value === undefined) return `unset ${name};\n`;
+    // Tools such as Tilt look for minikube's double quotes.
+    return `export ${name}=${/^[\w:/.@+-]*$/.test(value) ? `"${value}"` : shellQuote(value)};\n`;
   };
   return Object.entries(variables).map(line).join('');
 }

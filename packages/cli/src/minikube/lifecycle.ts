@@ -1,9 +1,10 @@
 /** Starts, changes, inspects and deletes the lab behind a profile. */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { ifMissing, UsageError } from '@kubelab/component-base';
+import { harmless, ifMissing, KUBERNETES_VERSION, UsageError } from '@kubelab/component-base';
 import { type OpenLab, operate } from '@kubelab/lab';
 import {
+  describeLab,
   HOLLOW_NODES_MAX,
   type MemberPlan,
   membersOf,
@@ -15,12 +16,13 @@ import { describeRemoval, downLab } from '../operations/down.ts';
 import type { StartedLab } from '../operations/start.ts';
 import { upLab } from '../operations/up.ts';
 import type { Reporter } from '../reporter.ts';
+import { nodeAddresses } from './addresses.ts';
 import { SWITCHES } from './core/addons.ts';
 import type { FlagsOf } from './core/commands.ts';
-import type { NodeStatus } from './core/output.ts';
+import { type NodeStatus, withMinikubeFlags } from './core/output.ts';
 import { mountOf, portOf, startSettings } from './core/start-settings.ts';
-import { readDefaults } from './defaults.ts';
-import { findProfile, isOwn, labNameOf, openProfile } from './profiles.ts';
+import { startDefaults } from './defaults.ts';
+import { findProfile, isOwn, labNameOf, openProfile, profileOf } from './profiles.ts';
 
 const STATES = { running: 'Running', paused: 'Paused', restarting: 'Error', down: 'Stopped' } as const;
 
@@ -32,7 +34,7 @@ export async function startProfile(
   { keepsStopped = false } = {},
 ): Promise<StartedLab> {
   const current = (await findProfile(profile)) && (await openProfile(profile));
-  const stored = current === undefined ? await readDefaults() : {};
+  const stored = current === undefined ? await startDefaults(report) : {};
   const flags = {
     ...stored,
     ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
@@ -42,7 +44,7 @@ export async function startProfile(
   const existing =
     current === undefined ? [] : membersOf(current.plan, 'node').toSorted((a, b) => a.index - b.index);
   const mount = given['mount-string'] ? await existingMount(given['mount-string']) : undefined;
-  const ports = given.ports?.map(portOf);
+  const ports = given.ports?.map((port) => portOf(port, given['listen-address']));
   // As in minikube, every node has the mounts, and the first one publishes the ports.
   const nodeAt = (at: number): NodeSettings => {
     const had = (existing[at] ?? existing[0])?.node?.mounts;
@@ -66,7 +68,7 @@ export async function startProfile(
       keepsStopped,
       settings: { ...settings, ...(current === undefined && { like: 'minikube' }) },
       config: { ...config, nodes },
-      notify: (notice) => report.warn(`warning: ${notice}`),
+      notify: (notice) => report.warn(`warning: ${withMinikubeFlags(notice)}`),
       insteadOfHollow: 'use "--driver hollow" for nodes that only simulate pods',
     },
     report,
@@ -126,6 +128,28 @@ export async function deleteLab(lab: OpenLab, report: Reporter): Promise<void> {
       `run "kubelab down --name ${name}" to delete the lab and all its data`,
     );
   report.info(describeRemoval(lab.folder, await downLab({ name }, report)));
+}
+
+/** Returns the main fields of a profile in minikube's JSON, and the name of its lab. */
+export async function describeProfile(lab: OpenLab, activeProfile: string) {
+  const [Name, { label, runtime }, nodes] = [
+    profileOf(lab.plan),
+    describeLab(lab.plan),
+    await nodeStatuses(lab),
+  ];
+  const Status = nodes[0]?.APIServer ?? '';
+  const addresses =
+    Status === 'Running' ? await nodeAddresses(lab).catch(harmless('the API may be down')) : undefined;
+  const versions = { KubernetesVersion: KUBERNETES_VERSION, ContainerRuntime: runtime };
+  const Nodes = nodes.map(({ Name: node, Worker }) => ({
+    Name: Worker ? node.replace(`${Name}-`, '') : '',
+    IP: addresses?.get(node) ?? '',
+    ...versions,
+    ControlPlane: !Worker,
+    Worker: true,
+  }));
+  const Config = { Name, Driver: label, KubernetesConfig: { ...versions, ClusterName: Name }, Nodes };
+  return { Name, Status, Config, Active: Name === activeProfile, Lab: lab.folder.name };
 }
 
 export async function nodeStatuses(lab: OpenLab): Promise<NodeStatus[]> {

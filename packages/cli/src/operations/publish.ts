@@ -15,7 +15,7 @@ import { SILENT } from '../reporter.ts';
 
 export { publishedPorts };
 
-/** Changes which ports of Services a running lab publishes on localhost, and returns these ports. */
+/** Changes which ports of Services a lab publishes on localhost, and returns these ports. A stopped lab has none. */
 export async function setPublishing(
   lab: OpenLab,
   publishServices: Publishing,
@@ -33,10 +33,13 @@ export async function setPublishing(
   );
   await writeClaim(claimOf(lab.folder.path, changed.plan));
 
+  const states = await lab.driver.status(changed);
+  if (changed.plan.members.every(({ name }) => (states.get(name)?.state ?? 'down') === 'down')) return [];
+
   // The image server's container is recreated if it lacks the tunnel's port.
   {
     const servers = membersOf(changed.plan, 'images');
-    await using restart = new Restart(changed, await lab.driver.status(changed), servers, SILENT);
+    await using restart = new Restart(changed, states, servers, SILENT);
     await restart.stop();
   }
 

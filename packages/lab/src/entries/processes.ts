@@ -8,6 +8,7 @@ export { endLeftovers, recordedProcesses, recordPids } from '../processes/leftov
 export * from '../processes/process-manager.ts';
 export { rotateLogs } from '../processes/rotate-logs.ts';
 export { spawnDetached, spawnProcess } from '../processes/spawn.ts';
+export { startTimeOf } from '../processes/start-time.ts';
 export { watchDeletion } from '../processes/watch-deletion.ts';
 export { startProxy, stopProxy } from '../proxy/control.ts';
 export { applyPublishing, publishedPorts, startPublisher, stopPublisher } from '../publisher/control.ts';

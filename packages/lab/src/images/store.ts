@@ -73,10 +73,22 @@ export class ImageStore {
     const added = images.flatMap(({ id, tags }) =>
       tags.map((tag) => [normalizeImage(tag), { id, file, overrides: hostIds?.get(tag) }] as const),
     );
-    const index = { ...before, ...Object.fromEntries(added) };
+    await this.#write({ ...before, ...Object.fromEntries(added) });
+    return images.flatMap(({ tags }) => tags);
+  }
+
+  /** Forgets an image name, and deletes its archive unless another name refers to it. */
+  async remove(name: string): Promise<void> {
+    if ((await this.find(name)) === undefined) return;
+
+    await using _turn = await takeTurn(this.#folder);
+    const { [normalizeImage(name)]: _removed, ...index } = await this.#read();
+    await this.#write(index);
+  }
+
+  async #write(index: Index): Promise<void> {
     await replaceFile(join(this.#folder, 'index.json'), JSON.stringify(index, undefined, 2), { flush: true });
     await this.#prune(index);
-    return images.flatMap(({ tags }) => tags);
   }
 
   async #prune(index: Index): Promise<void> {

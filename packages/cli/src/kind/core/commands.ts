@@ -1,5 +1,6 @@
 /** kind's commands with their flags and arguments. Pure. */
 import type { Tool } from '../../stand-in/core/command-line.ts';
+import { accepted } from '../../stand-in/core/decisions.ts';
 
 const GLOBAL_FLAGS = {
   help: { type: 'boolean', short: 'h', description: 'show this help' },
@@ -21,13 +22,12 @@ const internal = {
   description: "use the API server's address in the lab's network",
 } as const;
 const nodes = { type: 'list', description: 'load only into these nodes, separated by commas' } as const;
-const ignored = { type: 'string', description: 'ignored' } as const;
 
 /** kind's commands, keyed by the command as it is typed. */
 const KIND_COMMANDS = {
   'build node-image': {
     summary: 'Only prints a warning, because kubelab does not use node images',
-    flags: { image: ignored, 'base-image': ignored, type: ignored, arch: ignored },
+    flags: {},
     words: '[SOURCE]',
   },
   'create cluster': {
@@ -96,12 +96,18 @@ export const KIND: Tool = {
   commands: KIND_COMMANDS,
   globalFlags: GLOBAL_FLAGS,
   rootFlags: ROOT_FLAGS,
+  aliases: {},
+  rejected: { completion: 'use "kubelab completion", which also completes "kubelab kind"' },
+  decisions: {
+    'build node-image': [
+      accepted('image= base-image= type= arch=', 'the command warns that it builds nothing'),
+    ],
+  },
 };
 
 export const ALL_FLAGS = {
   ...GLOBAL_FLAGS,
   ...ROOT_FLAGS,
-  ...KIND_COMMANDS['build node-image'].flags,
   ...KIND_COMMANDS['create cluster'].flags,
   ...KIND_COMMANDS['delete clusters'].flags,
   ...KIND_COMMANDS['get nodes'].flags,

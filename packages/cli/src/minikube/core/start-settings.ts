@@ -2,19 +2,17 @@
 import { KUBERNETES_VERSION, UsageError } from '@kubelab/component-base';
 import { DRIVER_NAMES, type LabConfig, type NodeMount, type NodePort } from '@kubelab/lab/plan';
 import { readPort } from '../../core/node-settings.ts';
+import { extraNames } from '../../kind/core/kubeadm/cluster.ts';
 import { BUILT_IN, missingAddon, SWITCHES } from './addons.ts';
-import { type FlagsOf, IGNORED_FLAGS } from './commands.ts';
+import type { FlagsOf } from './commands.ts';
+import { extraConfig } from './extra-config.ts';
 
 const OTHER_DRIVERS =
   /^(virtualbox|kvm2?|qemu2?|hyperkit|hyperv|vfkit|krunkit|vmware(fusion)?|parallels|xhyve|podman|none)$/;
-const COMPONENT_FLAG = /^(apiserver|controller-manager|scheduler|etcd|kubelet)\.([^=]+=.*)$/s;
 
 /** Returns the flags of `up` and the configuration without its nodes. `config.notices` has the warnings. */
 export function startSettings(flags: FlagsOf<'start'>) {
-  const notices = Object.keys(IGNORED_FLAGS)
-    .filter((name) => flags[name as keyof typeof IGNORED_FLAGS] !== undefined)
-    .map((name) => `--${name} is ignored, because it does not apply to a lab`);
-
+  const notices: string[] = [];
   const version = flags['kubernetes-version'];
   if (version && !/^(stable|latest)$/.test(version) && minorOf(version) !== minorOf(KUBERNETES_VERSION))
     notices.push(
@@ -25,14 +23,16 @@ export function startSettings(flags: FlagsOf<'start'>) {
     if (!BUILT_IN.has(name)) notices.push(`${message}: ${hint}`);
   }
   if (flags.mount === true && !flags['mount-string'])
-    throw new UsageError('--mount needs a folder', 'add --mount-string HOST_PATH:NODE_PATH');
+    notices.push('--mount is ignored without a folder: add --mount-string HOST_PATH:NODE_PATH');
+  if (!/^(127\.0\.0\.1)?$/.test(flags['listen-address'] ?? ''))
+    notices.push('--listen-address applies only to --ports: the API server stays on 127.0.0.1');
 
-  const { args, podSubnet } = extraConfig(flags['extra-config'] ?? []);
+  const { args, podSubnet } = extraConfig(flags['extra-config'] ?? [], (notice) => notices.push(notice));
   const runtime = flags['container-runtime'];
   const settings = {
     ...args,
     driver: driverOf(flags['vm-driver'] || flags.driver, notices),
-    runtime: runtime === 'cri-o' ? 'crio' : runtime || undefined,
+    runtime: runtime === 'cri-o' ? 'crio' : runtime === 'auto' ? undefined : runtime || undefined,
     cni: cniOf(flags.cni, notices),
     addons: (flags.addons ?? []).flatMap((name) => SWITCHES.get(name) ?? []),
     nodes: flags.nodes,
@@ -43,12 +43,24 @@ export function startSettings(flags: FlagsOf<'start'>) {
     wait: flags['wait-timeout'],
   };
 
-  const certSans = [...(flags['apiserver-ips'] ?? []), ...(flags['apiserver-names'] ?? [])];
+  const certSans = (['apiserver-ips', 'apiserver-names', 'apiserver-name'] as const).flatMap((flag) =>
+    extraNames([flags[flag] ?? []].flat(), (why) => {
+      throw new UsageError(`--${flag}: ${why}`);
+    }),
+  );
+  const [serviceSubnet, dnsDomain] = [flags['service-cluster-ip-range'], flags['dns-domain']];
+  if (dnsDomain && !/^[a-z\d]+([.-]+[a-z\d]+)*$/.test(dnsDomain))
+    throw new UsageError(`invalid --dns-domain "${dnsDomain}"`, 'use a name such as cluster.local');
+  const network = {
+    ...(podSubnet && { podSubnet }),
+    ...(serviceSubnet && { serviceSubnet }),
+    ...(dnsDomain && { dnsDomain }),
+  };
   const [insecure, mirrors] = [flags['insecure-registry'], flags['registry-mirror']];
   const config: LabConfig = {
     ...(certSans.length > 0 && { certSans }),
     ...((insecure ?? mirrors) && { registries: { insecure, mirrors } }),
-    ...(podSubnet && { network: { podSubnet } }),
+    ...(Object.keys(network).length > 0 && { network }),
     notices,
   };
   return { settings, config };
@@ -67,6 +79,11 @@ function memoryOf(size: string): string {
 
 function driverOf(name: string | undefined, notices: string[]): string | undefined {
   if (!name || DRIVER_NAMES.some((each) => each === name)) return name || undefined;
+  if (name === 'ssh')
+    throw new UsageError(
+      'the driver ssh is not supported',
+      'install kubelab on that machine, and run it there',
+    );
   if (!OTHER_DRIVERS.test(name))
     throw new UsageError(`unknown driver "${name}"`, 'use docker, netns or hollow');
   notices.push(`the driver ${name} is ignored: the cluster runs in containers or Linux namespaces`);
@@ -86,27 +103,6 @@ function cniOf(name: string | undefined, notices: string[]): string | undefined 
   return undefined;
 }
 
-function extraConfig(entries: readonly string[]) {
-  const args: Record<string, string[]> = {};
-  let podSubnet: string | undefined;
-  for (const entry of entries) {
-    const [, component, flag = ''] = COMPONENT_FLAG.exec(entry) ?? [];
-    if (entry.startsWith('kubeadm.pod-network-cidr=')) podSubnet = entry.split('=')[1];
-    else if (component === undefined)
-      throw new UsageError(
-        `--extra-config ${entry} is not supported`,
-        'use COMPONENT.FLAG=VALUE with apiserver, controller-manager, scheduler, etcd or kubelet',
-      );
-    else if (component !== 'kubelet' && /^[^=]+=\//.test(flag))
-      throw new UsageError(
-        `--extra-config ${entry} names a file, but the control plane cannot read the files of a node`,
-        'create a lab with "kubelab up --like kubeadm", and edit the manifests in /etc/kubernetes/manifests',
-      );
-    else (args[`${component}-arg`] ??= []).push(flag);
-  }
-  return { args, podSubnet };
-}
-
 /** Reads `HOST_PATH:NODE_PATH`. The host's path may be relative. */
 export function mountOf(text: string): NodeMount {
   const [, hostPath, containerPath] = /^(.+):(\/[^:]*)$/.exec(text) ?? [];
@@ -116,8 +112,8 @@ export function mountOf(text: string): NodeMount {
 }
 
 /** Reads a port in Docker's format. Unlike Docker's, the default address is loopback. */
-export function portOf(text: string): NodePort {
-  const [, listenAddress, hostPort = '0', containerPort, protocol = 'tcp'] =
+export function portOf(text: string, address?: string): NodePort {
+  const [, listenAddress = address || undefined, hostPort = '0', containerPort, protocol = 'tcp'] =
     /^(?:(?:([\d.]+):)?(\d+):)?(\d+)(?:\/(tcp|udp))?$/.exec(text) ?? [];
   if (containerPort === undefined)
     throw new UsageError(`invalid port "${text}"`, 'use [ADDRESS:]HOST_PORT:NODE_PORT, once for each port');

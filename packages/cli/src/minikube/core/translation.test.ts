@@ -3,11 +3,13 @@ import { test } from 'node:test';
 import type { UsageError } from '@kubelab/component-base';
 import { toHostEngine, toNodeEngine } from '../../core/docker-env.ts';
 import { readCall } from './command-line.ts';
-import { fillIn, type NodeStatus, statusCode } from './output.ts';
+import { imageText, parseImages } from './image-list.ts';
+import { clusterStatus, fillIn, type NodeStatus, statusCode, withMinikubeFlags } from './output.ts';
 import { mountOf, portOf, startSettings } from './start-settings.ts';
 
 const call = (line: string) => readCall(line.split(' '));
 const start = (flags: string) => startSettings(call(`start ${flags}`).flags);
+const warnings = (flags: string) => [...call(`start ${flags}`).notices, ...start(flags).config.notices];
 
 test('flags may come anywhere, and a command may also be a group', () => {
   const { path, flags, words } = call('-p dev service --url web -n shop');
@@ -20,19 +22,22 @@ test('flags may come anywhere, and a command may also be a group', () => {
 
 test('what is not supported fails, and names an alternative', () => {
   for (const [line, hint] of [
-    ['cache add nginx', /image load/],
+    ['cache reload', /image load/],
     ['-p dev ssh-key', /minikube ssh/],
-    ['image pull nginx', /docker pull/],
-    ['addons configure metallb', /addons list/],
+    ['image save web web.tar --daemon', /docker load/],
+    ['status --watch=2s', /watch minikube status/],
+    ['-b localkube start', /kubeadm/],
+    ['addons configure metallb', /skip this step/],
     ['addons enable', /ADDON/],
     ['delete dev', /minikube delete --help/],
     ['node add --control-plane', /--ha/],
-    ['start --gpus all', /kubelab up --like minikube/],
+    ['start --gpus all', /cannot use GPUs/],
     ['start --memroy 4g', /did you mean --memory/],
+    ['start --dns-domain A_b', /cluster\.local/],
     ['start --memory lots', /4096 or 4g/],
     ['start --driver dokcer', /docker, netns or hollow/],
     ['start --cni ./plugin.yaml', /--cni=false/],
-    ['start --mount', /--mount-string/],
+    ['start --extra-config kubelet.authentication-token-webhook=false', /without this restriction/],
     ['start --extra-config proxy.mode=ipvs', /COMPONENT\.FLAG/],
     ['start --extra-config apiserver.audit-policy-file=/etc/policy.yaml', /--like kubeadm/],
   ] as const)
@@ -54,6 +59,7 @@ test("start's flags become the settings of a lab", () => {
   assert.partialDeepStrictEqual(
     start(
       '--vm-driver docker --ha -c cri-o --cni=false --addons ingress --insecure-registry 10.0.0.0/24 ' +
+        '--dns-domain a.test --service-cluster-ip-range 10.8.0.0/16 --extra-config kube-proxy.mode=ipvs ' +
         '--extra-config apiserver.enable-admission-plugins=A,B --extra-config kubeadm.pod-network-cidr=10.9.0.0/16',
     ),
     {
@@ -63,10 +69,14 @@ test("start's flags become the settings of a lab", () => {
         etcd: 3,
         runtime: 'crio',
         cni: 'none',
+        'proxy-mode': 'ipvs',
         addons: ['ingress'],
         'apiserver-arg': ['enable-admission-plugins=A,B'],
       },
-      config: { registries: { insecure: ['10.0.0.0/24'] }, network: { podSubnet: '10.9.0.0/16' } },
+      config: {
+        registries: { insecure: ['10.0.0.0/24'] },
+        network: { podSubnet: '10.9.0.0/16', serviceSubnet: '10.8.0.0/16', dnsDomain: 'a.test' },
+      },
     },
   );
 
@@ -78,6 +88,7 @@ test("start's flags become the settings of a lab", () => {
     listenAddress: '127.0.0.1',
     protocol: 'TCP',
   });
+  assert.equal(portOf('80:80', '0.0.0.0').listenAddress, '0.0.0.0');
   for (const port of ['1-5:1-5', '70000:80']) assert.throws(() => portOf(port), new RegExp(port));
 });
 
@@ -88,9 +99,66 @@ test('each flag without an effect causes one warning', () => {
     '--kubernetes-version=v1.23.1',
     '--cni=calico',
     '--addons=istio',
+    '--mount',
+    '--static-ip=192.168.200.200',
+    '--install-addons=false',
+    '--extra-config=kubelet.housekeeping-interval=5m',
+    '--extra-config=kubeadm.node-name=a',
   ])
-    assert.equal(start(flag).config.notices.length, 1, flag);
-  assert.deepEqual(start('--driver=docker --kubernetes-version=stable --addons=ingress').config.notices, []);
+    assert.equal(warnings(flag).length, 1, flag);
+  assert.match(
+    warnings('--extra-config=scheduler.port=0').join(),
+    /^--extra-config scheduler\.port is ignored/,
+  );
+});
+
+test('a flag that asks for what a lab does anyway causes no warning', () => {
+  for (const flags of [
+    '--driver=docker --kubernetes-version=stable --addons=ingress',
+    '--bootstrapper=kubeadm --interactive=false --preload=false --auto-update-drivers=false --install-addons',
+    '--user=skaffold -v=7 --vm=false --no-kubernetes=false --wait=all',
+    '--extra-config=kubelet.authentication-token-webhook=true --extra-config=kubelet.authorization-mode=Webhook',
+    '--extra-config=scheduler.bind-address=0.0.0.0 --extra-config=controller-manager.bind-address=0.0.0.0',
+  ]) {
+    assert.deepEqual(warnings(flags), [], flags);
+    assert.deepEqual(
+      Object.keys(start(flags).settings).filter((key) => key.endsWith('-arg')),
+      [],
+    );
+  }
+});
+
+test("messages name minikube's flags, except in kubelab's commands", () => {
+  assert.throws(
+    () => start('--extra-config kubelet.max-pods=x'),
+    /^UsageError: --extra-config kubelet\.max-pods: /,
+  );
+  assert.equal(
+    withMinikubeFlags(
+      '--node-cpu and serviceSubnet need "--runtime docker": run "kubelab up --runtime docker"',
+    ),
+    '--cpus and --service-cluster-ip-range need "--container-runtime docker": run "kubelab up --runtime docker"',
+  );
+});
+
+test('the images of all nodes are listed once, with their full names', () => {
+  const [a, b] = ['a'.repeat(64), 'b'.repeat(64)];
+  const node = `sha256:${a} web:1 2.15MB\nsha256:${b} localhost:5000/db:2 750kB\nsha256:c <none>:<none> 1B\n`;
+  const images = parseImages(`${node}\n${node}sha256:${a} team/web:2 2.15MB\n`);
+  assert.deepEqual(images, [
+    {
+      id: a,
+      repoDigests: [],
+      repoTags: ['docker.io/library/web:1', 'docker.io/team/web:2'],
+      size: '2150000',
+    },
+    { id: b, repoDigests: [], repoTags: ['localhost:5000/db:2'], size: '750000' },
+  ]);
+  assert.equal(
+    imageText(images, 'short'),
+    'localhost:5000/db:2\ndocker.io/team/web:2\ndocker.io/library/web:1\n',
+  );
+  assert.match(imageText(images, 'table'), /^\| localhost:5000\/db +\| 2 +\| b{13} \| 750kB +\|$/m);
 });
 
 test('status has an exit code that scripts can test, and rejects templates that it cannot fill in', () => {
@@ -106,6 +174,11 @@ test('status has an exit code that scripts can test, and rejects templates that 
   assert.equal(statusCode([running, node('Running', 'Irrelevant', 'Irrelevant')]), 0);
   assert.equal(statusCode([running, node('Stopped', 'Irrelevant', 'Irrelevant')]), 3);
   assert.equal(statusCode([node('Stopped', 'Stopped', 'Stopped')]), 7);
+  assert.partialDeepStrictEqual(clusterStatus('dev', [node('Paused', 'Running', 'Configured')]), {
+    Name: 'dev',
+    StatusName: 'OK',
+    Nodes: [{ StatusCode: 418, StatusName: 'Paused', Components: { apiserver: { StatusCode: 200 } } }],
+  });
   assert.equal(fillIn('{{.Host}}/{{ .Name }}', running), 'Running/a');
   assert.throws(() => fillIn('{{json .}}', running), /not supported/);
 });

@@ -1,5 +1,12 @@
 /** Reads a command line by the rules of cobra and pflag, which kind and minikube use, and with their error messages. Pure. */
-import { type FlagSpecs, type FlagValue, helpText, parseCommandLine } from '@kubelab/component-base';
+import {
+  type FlagSpecs,
+  type FlagValue,
+  helpText,
+  parseCommandLine,
+  UsageError,
+} from '@kubelab/component-base';
+import { type Decision, specsOf } from './decisions.ts';
 
 export interface ToolCommand {
   readonly summary: string;
@@ -16,6 +23,12 @@ export interface Tool {
   readonly globalFlags: FlagSpecs;
   /** The flags of the tool without a command. */
   readonly rootFlags: FlagSpecs;
+  /** The command that each other name stands for. */
+  readonly aliases: Readonly<Record<string, string>>;
+  /** The advice for each command of the real tool that is not supported. It also covers the subcommands. */
+  readonly rejected: Readonly<Record<string, string>>;
+  /** The real tool's other flags, by command. Those of '' apply to every command. */
+  readonly decisions: Readonly<Record<string, readonly Decision[]>>;
 }
 
 export interface ToolCall {
@@ -27,16 +40,15 @@ export interface ToolCall {
 
 export function readToolCall(tool: Tool, argv: readonly string[]): ToolCall {
   const { path, rest } = findCommand(tool, argv[0] === 'help' ? [...argv.slice(1), '--help'] : argv);
+  if (Object.hasOwn(tool.rejected, path))
+    throw new UsageError(`"${tool.name} ${path}" is not supported`, tool.rejected[path]);
+
   const { flags, words }: Omit<ToolCall, 'path'> = parseCommandLine(flagsOf(tool, path), rest, {
     hasGoBooleans: true,
   });
   const [first] = words;
   if (first === undefined) return { path, flags, words };
 
-  if (path === '' && first === 'completion')
-    throw new Error(
-      `"${tool.name} completion" is not supported: it is only available for kubelab's own commands`,
-    );
   if (
     path === '' ||
     (flags['help'] !== true && isCommand(tool, path) && tool.commands[path]?.words === undefined)
@@ -61,7 +73,12 @@ export function toolHelp(tool: Tool, path: string): string {
 }
 
 export function flagsOf(tool: Tool, path: string): FlagSpecs {
-  return { ...tool.globalFlags, ...(path === '' ? tool.rootFlags : tool.commands[path]?.flags) };
+  const own = path === '' ? tool.rootFlags : tool.commands[path]?.flags;
+  return { ...specsOf(decisionsOf(tool, path)), ...tool.globalFlags, ...own };
+}
+
+export function decisionsOf({ decisions }: Tool, path: string): readonly Decision[] {
+  return [...new Set(['', path])].flatMap((key) => decisions[key] ?? []);
 }
 
 function isCommand({ commands }: Tool, path: string): boolean {
@@ -87,9 +104,13 @@ export function findCommand(tool: Tool, argv: readonly string[]): { path: string
       at += /^(--[^=]+|-.)$/.test(word) && !withoutValue.includes(word) ? 2 : 1;
       continue;
     }
-    const longer = path === '' ? word : `${path} ${word}`;
-    if (!/^[a-z-]+$/.test(word) || (!isCommand(tool, longer) && commandsBelow(tool, longer).length === 0))
-      break;
+    const typed = path === '' ? word : `${path} ${word}`;
+    const longer = Object.hasOwn(tool.aliases, typed) ? (tool.aliases[typed] ?? '') : typed;
+    const isKnown =
+      isCommand(tool, longer) ||
+      Object.hasOwn(tool.rejected, longer) ||
+      commandsBelow(tool, longer).length > 0;
+    if (!/^[a-z-]+$/.test(word) || !isKnown) break;
     path = longer;
     rest.splice(at, 1);
   }
