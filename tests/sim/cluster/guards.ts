@@ -32,8 +32,8 @@ export const CONTROLLER_GUARDS: Edits = {
       18,
     ],
     'orphan-deletion-seen': [
-      'if (owner === undefined) return;',
-      '$& if (!controllerOf(arguments[0]) && BUG) return;',
+      'if (owner === undefined) return undefined;',
+      '$& if (!controllerOf(arguments[0]) && BUG) return undefined;',
       15,
     ],
     'owned-pod-uid': [WITH_UID, NO_UID, 15],

@@ -177,3 +177,72 @@ test("a ReplicationController's status has no terminatingReplicas", async (t) =>
   const { status = { replicas: 0 } } = client.find(ReplicationController, 'default/web') ?? {};
   assert.deepEqual([status.replicas, 'terminatingReplicas' in status], [1, false]);
 });
+
+test('a ReplicaSet that is being deleted, or is gone, does not replace its pods', async (t) => {
+  const { client, quiet, stop } = await start(1);
+  t.after(stop);
+  client.mutate(
+    ReplicaSet,
+    'default/web',
+    ({ metadata }) => void (metadata.deletionTimestamp = '2026-01-01T00:00:00Z'),
+  );
+  await quiet();
+  await client.deleteCollection(Pod);
+  await quiet();
+  client.removeNow(ReplicaSet, 'default/web');
+  await quiet();
+  assert.deepEqual(client.objects(Pod), []);
+});
+
+test('a rejected delete is reported in a condition, which keeps its time while the delete is retried with backoff', async (t) => {
+  const { client, pass, stop } = await start(2);
+  t.after(stop);
+  const conditions = () => client.find(ReplicaSet, 'default/web')?.status?.conditions;
+  const other = { type: 'Other', status: 'True' };
+  client.intercept(failing({ verb: 'delete' }, errors.forbidden(Pod, 'web', 'policy'), 1_000));
+  client.mutate(ReplicaSet, 'default/web', (set) => {
+    set.spec.replicas = 1;
+    set.status = { replicas: 2, conditions: [other] };
+  });
+  await pass(0);
+  const first = conditions();
+  assert.deepEqual(
+    first?.map(({ type, reason }) => reason ?? type),
+    ['Other', 'FailedDelete'],
+  );
+
+  await pass(5_000);
+  assert.deepEqual(conditions(), first);
+  assert.ok(client.writes().filter(({ verb }) => verb === 'delete').length < 20);
+});
+
+test('deleting a pod that is gone but still in the cache is not repeated in a loop', async (t) => {
+  const { client, pass, stop } = await start(1);
+  t.after(stop);
+  client.intercept(failing({ verb: 'delete' }, errors.notFound(Pod, 'web'), 1_000));
+  client.mutate(ReplicaSet, 'default/web', ({ spec }) => void (spec.replicas = 0));
+  await pass(1_000);
+  assert.ok(client.writes().filter(({ verb }) => verb === 'delete').length < 20);
+});
+
+test('a large ReplicaSet scales without pauses, and only batches its status updates while it is stable', async (t) => {
+  const { client, clock, pass, stop } = await start(210);
+  t.after(stop);
+  const status = () => client.find(ReplicaSet, 'default/web')?.status;
+  for (const replicas of [211, 210]) {
+    await pass(1_000);
+    client.mutate(ReplicaSet, 'default/web', ({ spec }) => void (spec.replicas = replicas));
+    await pass(0);
+    assert.equal(status()?.replicas, replicas);
+  }
+
+  await pass(1_000);
+  client.clearActions();
+  for (const pod of client.objects(Pod).slice(0, 5)) {
+    makeReady(client, pod, rfc3339(clock.now()));
+    await pass(0);
+  }
+  await pass(1_000);
+  assert.equal(status()?.readyReplicas, 5);
+  assert.ok(client.writes().length < 5);
+});

@@ -121,7 +121,8 @@ export class OwnedPods<O extends KubeObject> {
         try {
           isDeleted = await this.#deleteOne(owner, pod);
         } finally {
-          if (!isDeleted) this.#gone(pod);
+          // Do not queue the owner, which would repeat the request at once, without backoff.
+          if (!isDeleted) this.#stopExpecting(pod);
         }
       }),
     );
@@ -155,12 +156,18 @@ export class OwnedPods<O extends KubeObject> {
     }
   }
 
-  #gone({ metadata: { uid } }: CachedPod): void {
+  #gone(pod: CachedPod): void {
+    const key = this.#stopExpecting(pod);
+    if (key !== undefined) this.#enqueue(key);
+  }
+
+  /** Returns the key of the owner that expected the pod's deletion, if any. */
+  #stopExpecting({ metadata: { uid } }: CachedPod): ObjectKey | undefined {
     const owner = this.#deleting.get(uid);
-    if (owner === undefined) return;
+    if (owner === undefined) return undefined;
     this.#deleting.delete(uid);
     this.#expectations.deletionObserved(owner.uid, uid);
-    this.#enqueue(owner.key);
+    return owner.key;
   }
 }
 
