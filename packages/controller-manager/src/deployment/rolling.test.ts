@@ -8,7 +8,7 @@ import { sum } from '../shared/objects.ts';
 import { draftOf } from './draft.ts';
 import { rolloutLimits } from './limits.ts';
 import { planDeployment } from './plan.ts';
-import { newSetReplicas } from './rolling.ts';
+import { newSetReplicas, planRolling } from './rolling.ts';
 import { planScaling } from './scaling.ts';
 
 fc.configureGlobal({ seed: 1 });
@@ -216,3 +216,42 @@ test('K2 a rollout stays within maxSurge and maxUnavailable despite random failu
     { numRuns: repetitions(500) },
   );
 });
+
+/** Each ReplicaSet is `available/replicas`. They are listed from the oldest to the new one. */
+const steps: [title: string, sets: string, want: number[]][] = [
+  ['the new ReplicaSet grows first', '10/10 0/0', [10, 3]],
+  ['it grows by the last free place', '9/9 0/3', [9, 4]],
+  ['a new ReplicaSet that is too large shrinks', '2/2 12/12', [2, 10]],
+  ['old pods go as far as maxUnavailable allows', '10/10 0/3', [8, 3]],
+  ['nothing goes while the new pods are unavailable', '8/8 0/5', [8, 5]],
+  ['each available new pod replaces an old one', '8/8 1/5', [7, 5]],
+  ['the oldest ReplicaSet shrinks first', '1/1 9/9 0/3', [0, 8, 3]],
+  ['unavailable old pods go before available ones', '5/5 4/5 0/3', [4, 4, 3]],
+  ['unavailable old pods only make room for as many new ones as may be missing', '4/5 0/5 0/3', [4, 4, 3]],
+];
+for (const [title, text, want] of steps) {
+  test(`in a rollout of 10 replicas with maxSurge 3 and maxUnavailable 2, ${title}`, () => {
+    const deployment = deploymentOf(10, 3, 2);
+    const sets = text.split(' ').map((set) => set.split('/').map(Number));
+    const drafts = sets.map(([availableReplicas = 0, replicas = 0], age) =>
+      draftOf({
+        metadata: { ...deployment.metadata, creationTimestamp: `2026-01-01T00:00:0${age}Z` },
+        spec: { replicas, selector: {} },
+        status: { replicas, availableReplicas },
+      }),
+    );
+    const [newSet, ...oldSets] = drafts.toReversed();
+    planRolling(deployment, newSet ?? assert.fail(), oldSets);
+
+    assert.deepEqual(
+      drafts.map(({ replicas }) => replicas),
+      want,
+    );
+    // Only a ReplicaSet that is scaled gets new annotations, and therefore a write.
+    const isAnnotated = drafts.map(({ annotations }) => Object.keys(annotations).length > 0);
+    assert.deepEqual(
+      isAnnotated,
+      sets.map(([, replicas], index) => replicas !== want[index]),
+    );
+  });
+}

@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getCondition, Lease, type NewObject, Node, Pod, ReplicaSet, type Toleration } from '@kubelab/api';
+import {
+  getCondition,
+  Lease,
+  type NewObject,
+  Node,
+  Pod,
+  ReplicaSet,
+  type Taint,
+  type Toleration,
+} from '@kubelab/api';
 import { failing, type FakeKubeClient } from '@kubelab/client/testing';
 import { Metrics, rfc3339, rfc3339Micro } from '@kubelab/component-base';
 import { FakeClock, metricValue } from '@kubelab/component-base/testing';
@@ -145,7 +154,12 @@ test('NL-1 after a controller restart, a node with an old lease gets the startup
 
 test('NL-1 a node gets no startup grace period if it renewed its lease while the new leader was still on standby', async (t) => {
   const nowMs = new FakeClock().now();
-  const renewals = { died: nowMs - 5_000, starting: nowMs - 15_000, 'clock-ahead': nowMs + 60_000 };
+  const renewals = {
+    died: nowMs - 5_000,
+    'just-died': nowMs,
+    starting: nowMs - 10_000,
+    'clock-ahead': nowMs + 60_000,
+  };
   const prepare = (client: FakeKubeClient) => {
     for (const [name, ms] of Object.entries(renewals)) {
       client.mutate(Lease, `kube-node-lease/${name}`, (lease) => {
@@ -158,9 +172,9 @@ test('NL-1 a node gets no startup grace period if it renewed its lease while the
   t.after(stop);
   const statuses = () => names.map((name) => ready(client, name)?.status);
   await live(3_000, 'alive');
-  assert.deepEqual(statuses(), ['True', 'True', 'True']);
+  assert.deepEqual(statuses(), ['True', 'True', 'True', 'True']);
   await live(2_000, 'alive');
-  assert.deepEqual(statuses(), ['Unknown', 'True', 'True']);
+  assert.deepEqual(statuses(), ['Unknown', 'Unknown', 'True', 'True']);
 });
 
 test('NL-2 no pods are evicted after a period in which the controller could not reach the API server', async (t) => {
@@ -414,4 +428,247 @@ test('a node with the exclude-disruption label is tainted for eviction even if n
   });
   await live(1_000, 'node-1');
   assert.ok(taints(client, 'node-1').includes('node.kubernetes.io/not-ready:NoExecute'));
+});
+
+const NOT_READY = 'node.kubernetes.io/not-ready';
+const ZONE = 'topology.kubernetes.io/zone';
+const nodeNames = (count: number) => Array.from({ length: count }, (_, index) => `node-${index + 1}`);
+
+/** Writes the Ready condition as the node's kubelet would. */
+function report(client: FakeKubeClient, name: string, status: 'True' | 'False'): void {
+  const lastHeartbeatTime = '2026-01-01T00:00:01Z';
+  client.mutate(
+    Node,
+    name,
+    (node) => void (node.status = { conditions: [{ type: 'Ready', status, lastHeartbeatTime }] }),
+  );
+}
+const notReady = (names: readonly string[]) => (client: FakeKubeClient) => {
+  for (const name of names) report(client, name, 'False');
+};
+const evictedCount = (client: FakeKubeClient) =>
+  client.objects(Node).filter(({ spec }) => spec.taints?.some(({ effect }) => effect === 'NoExecute')).length;
+const nodeEvents = ({ events }: Harness, name: string) =>
+  events.filter(({ about }) => about === `Node/${name}`).map(({ reason }) => reason);
+
+test('a node becomes Unknown exactly when its grace period ends, even with a long --node-monitor-period', async (t) => {
+  const { client, live, pass, stop } = await start(['node-1'], { ...lab, 'node-monitor-period': 60_000 });
+  t.after(stop);
+  await live(2_000, 'node-1');
+  client.clearActions();
+
+  await pass(3_999);
+  client.mutate(Node, 'node-1', ({ metadata }) => void (metadata.labels = { edited: 'yes' }));
+  await pass(0);
+  assert.equal(ready(client, 'node-1')?.status, 'True');
+
+  await pass(1);
+  assert.equal(ready(client, 'node-1')?.status, 'Unknown');
+  assert.ok(client.actions.length < 10, 'the controller does not flood the API server');
+});
+
+test('healthy nodes, and a node that is already known to be dead, cause no API requests', async (t) => {
+  const { client, live, stop } = await start(['node-1', 'node-2']);
+  t.after(stop);
+  await live(1_000, 'node-1', 'node-2');
+  await live(6_000, 'node-1');
+  client.clearActions();
+
+  await live(4_000, 'node-1');
+  assert.deepEqual(client.actions, []);
+});
+
+test('a node gets one event each when it registers, stops being ready and is removed', async (t) => {
+  const harness = await start(['node-1', 'node-2'], lab, (client) => {
+    // The first pass fails, and is repeated.
+    client.mutate(Node, 'node-2', ({ spec }) => void (spec.unschedulable = true));
+    client.intercept(failing({ verb: 'patch', resource: 'nodes' }));
+  });
+  t.after(harness.stop);
+  await harness.live(1_000, 'node-1', 'node-2');
+  await harness.live(8_000, 'node-1');
+  harness.client.removeNow(Node, 'node-2');
+  await harness.live(2_000, 'node-1');
+
+  assert.deepEqual(nodeEvents(harness, 'node-2'), ['RegisteredNode', 'NodeNotReady', 'RemovingNode']);
+});
+
+test('NL-1 a node that is deleted and registers again gets the startup grace period again', async (t) => {
+  const harness = await start(['node-1', 'node-2']);
+  const { client, live, stop } = harness;
+  t.after(stop);
+  await live(2_000, 'node-1', 'node-2');
+  client.removeNow(Node, 'node-2');
+  client.seed(Node, readyNode('node-2'));
+
+  await live(8_000, 'node-1');
+  assert.equal(ready(client, 'node-2')?.status, 'True');
+  assert.deepEqual(nodeEvents(harness, 'node-2'), ['RegisteredNode', 'RemovingNode', 'RegisteredNode']);
+});
+
+test('NL-1 a node whose kubelet never starts becomes Unknown after the startup grace period', async (t) => {
+  const { client, pass, stop } = await start([], lab, (fake) => {
+    fake.seed(Node, { metadata: { name: 'new' }, spec: {} });
+  });
+  t.after(stop);
+  await pass(STARTUP_GRACE_MS - 1);
+  assert.equal(ready(client, 'new'), undefined);
+
+  await pass(2_000);
+  const { status, reason, message } = ready(client, 'new') ?? {};
+  assert.deepEqual(
+    [status, reason, message],
+    ['Unknown', 'NodeStatusNeverUpdated', 'Kubelet never posted node status.'],
+  );
+});
+
+test("a Lease with the node's name in another namespace does not keep a dead node Ready", async (t) => {
+  const { client, live, stop } = await start(['node-1']);
+  t.after(stop);
+  client.seed(Lease, { metadata: { name: 'node-1', namespace: 'default' }, spec: {} });
+  await live(1_000, 'node-1');
+
+  for (let second = 0; second < 5; second++) {
+    client.mutate(Lease, 'default/node-1', ({ spec }) => void (spec.leaseTransitions = second));
+    await live(1_000);
+  }
+  assert.equal(ready(client, 'node-1')?.status, 'Unknown');
+});
+
+test("a node that renews its Lease stays Ready while the controller's watch of Leases is broken", async (t) => {
+  const { client, live, stop } = await start(['node-1']);
+  t.after(stop);
+  await live(2_000, 'node-1');
+  client.intercept(failing({ verb: 'watch', resource: 'leases' }, undefined, 1_000));
+  client.dropWatches();
+
+  await live(12_000, 'node-1');
+  assert.equal(ready(client, 'node-1')?.status, 'True');
+});
+
+test('NL-5 an eviction is called off when the last healthy node goes silent too', async (t) => {
+  const { client, live, stop } = await start(['node-1', 'node-2']);
+  t.after(stop);
+  await live(2_000, 'node-1', 'node-2');
+  await live(5_000, 'node-1');
+  assert.equal(evictedCount(client), 1);
+
+  await live(5_000);
+  assert.equal(evictedCount(client), 0);
+});
+
+test('NL-5 after an outage, a silent node gets another grace period, but a node that reports NotReady does not', async (t) => {
+  const { client, live, pass, stop } = await start(nodeNames(3));
+  t.after(stop);
+  await live(2_000, ...nodeNames(3));
+  await live(15_000);
+
+  report(client, 'node-1', 'True');
+  report(client, 'node-2', 'False');
+  await live(3_000, 'node-1', 'node-2');
+  await pass(999);
+  assert.ok(taints(client, 'node-2').includes(`${NOT_READY}:NoExecute`));
+  assert.equal(isTainted(client, 'node-3'), false);
+
+  await pass(1);
+  assert.equal(isTainted(client, 'node-3'), true);
+});
+
+test('NL-5 the only node of a cluster is never tainted for eviction', async (t) => {
+  const { client, live, stop } = await start(['node-1'], lab, notReady(['node-1']));
+  t.after(stop);
+  await live(2_000, 'node-1');
+  assert.deepEqual(taints(client, 'node-1'), [`${NOT_READY}:NoSchedule`]);
+});
+
+test('the first failed node is tainted at once, and the others at --node-eviction-rate', async (t) => {
+  const { client, live, pass, stop } = await start(nodeNames(7), { ...lab, 'node-eviction-rate': 4 });
+  t.after(stop);
+  await live(1_000, ...nodeNames(7));
+  notReady(nodeNames(3))(client);
+
+  const counts: number[] = [];
+  for (const ms of [0, 249, 1, 249, 1]) counts.push(await pass(ms).then(() => evictedCount(client)));
+  assert.deepEqual(counts, [1, 1, 2, 2, 3]);
+});
+
+test('in a large unhealthy zone, even the first node waits for --secondary-node-eviction-rate', async (t) => {
+  const flags = { ...lab, 'secondary-node-eviction-rate': 4 };
+  const { client, pass, stop } = await start(nodeNames(4), flags, notReady(nodeNames(3)));
+  t.after(stop);
+
+  const counts: number[] = [];
+  for (const ms of [249, 1, 249, 1]) counts.push(await pass(ms).then(() => evictedCount(client)));
+  assert.deepEqual(counts, [0, 1, 1, 2]);
+});
+
+for (const [name, change] of Object.entries<(client: FakeKubeClient) => unknown>({
+  recovers: (client) => report(client, 'node-3', 'True'),
+  'is deleted': (client) => client.removeNow(Node, 'node-3'),
+  'moves to another zone': (client) =>
+    client.mutate(Node, 'node-3', ({ metadata }) => void (metadata.labels = { [ZONE]: 'b' })),
+})) {
+  test(`eviction stops in a small unhealthy zone, and resumes at once when a failed node ${name}`, async (t) => {
+    const flags = { ...lab, 'large-cluster-size-threshold': 50 };
+    const { client, live, pass, stop } = await start(nodeNames(4), flags, notReady(nodeNames(3)));
+    t.after(stop);
+    await live(3_000, ...nodeNames(4));
+    assert.equal(evictedCount(client), 0);
+
+    change(client);
+    await pass(0);
+    await pass(50);
+    for (const node of nodeNames(2)) assert.ok(taints(client, node).includes(`${NOT_READY}:NoExecute`), node);
+  });
+}
+
+test('a node keeps the taints that users have set, and each taint keeps its timeAdded', async (t) => {
+  const own: Taint[] = [
+    { key: 'dedicated', effect: 'NoExecute' },
+    { key: NOT_READY, effect: 'PreferNoSchedule' },
+  ];
+  const timeAdded = '2020-01-01T00:00:00Z';
+  const managed = ['NoSchedule', 'NoExecute'].map((effect) => ({ key: NOT_READY, effect, timeAdded }));
+  const { client, live, stop } = await start(nodeNames(2), lab, (fake) => {
+    report(fake, 'node-1', 'False');
+    fake.mutate(Node, 'node-1', ({ spec }) => void (spec.taints = [...own, ...managed]));
+  });
+  t.after(stop);
+  await live(1_000, ...nodeNames(2));
+  assert.deepEqual(client.find(Node, 'node-1')?.spec.taints, [...own, ...managed]);
+
+  report(client, 'node-1', 'True');
+  await live(1_000, ...nodeNames(2));
+  assert.deepEqual(client.find(Node, 'node-1')?.spec.taints, own);
+});
+
+test("each pod of a dead node is marked not ready once, except the pods of the lab's own processes", async (t) => {
+  const { client, clock, events, live, stop } = await start(['node-1']);
+  t.after(stop);
+  for (const schedulerName of ['default-scheduler', 'kubelab-members']) {
+    const metadata = { name: schedulerName, namespace: 'default' };
+    makeReady(
+      client,
+      await client.create(Pod, { metadata, spec: { ...podSpec, schedulerName } }),
+      rfc3339(clock.now()),
+    );
+  }
+  await live(1_000, 'node-1');
+  await live(7_000);
+
+  const marked = events.filter(({ about }) => about.startsWith('Pod/')).map(({ about }) => about);
+  assert.deepEqual(marked, ['Pod/default-scheduler']);
+});
+
+test('the metrics show the size and health of a zone, and count evictions from zero', async (t) => {
+  const { client, live, metrics, stop } = await start(nodeNames(4));
+  t.after(stop);
+  const names = ['zone_size', 'unhealthy_nodes_in_zone', 'zone_health', 'evictions_total'];
+  const values = () =>
+    Promise.all(names.map((name) => metricValue(metrics, `node_collector_${name}`, { zone: '' })));
+  assert.deepEqual(await values(), [4, 0, 100, 0]);
+
+  report(client, 'node-1', 'False');
+  await live(3_000, ...nodeNames(4));
+  assert.deepEqual(await values(), [4, 1, 75, 1]);
 });

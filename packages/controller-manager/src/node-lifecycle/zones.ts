@@ -32,18 +32,13 @@ export function zonesOf(
   limits: EvictionLimits,
   isHeartbeatOnTime: (node: CachedNode) => boolean,
 ): Map<string, Zone> {
-  const zones = [...Map.groupBy(nodes, zoneOf)].map(([name, all]) => {
+  const zones = [...Map.groupBy(nodes, zoneOf)].map(([name, all]): [string, Zone] => {
     const members = all.filter(isCounted);
     const ready = members.filter((node) => readiness(node) === 'True' && isHeartbeatOnTime(node));
-    return { name, size: members.length, state: stateOf(ready.length, members.length, limits) };
+    const state = stateOf(ready.length, members.length, limits);
+    return [name, { state, evictionRate: rateOf(state, members.length, limits) }];
   });
-  const isAllFull = areAllDown(nodes, isHeartbeatOnTime);
-  return new Map(
-    zones.map(({ name, size, state }) => [
-      name,
-      { state, evictionRate: isAllFull ? 0 : rateOf(state, size, limits) },
-    ]),
-  );
+  return new Map(zones);
 }
 
 /**

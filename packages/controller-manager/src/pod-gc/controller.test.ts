@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errors, getCondition, Node, Pod } from '@kubelab/api';
-import type { FakeKubeClient } from '@kubelab/client/testing';
+import { failing, type FakeKubeClient } from '@kubelab/client/testing';
 import { podSpec, startHarness } from '../testing/harness.ts';
 import { podGcController } from './controller.ts';
 
@@ -72,4 +72,101 @@ test('pod GC deletes terminating pods that have no node, and the oldest finished
   t.after(stop);
   await pass(20_000);
   assert.deepEqual(names(client).toSorted(), ['p3', 'p4']);
+});
+
+const node = (name: string) => ({ metadata: { name }, spec: {} });
+
+test('the pod of a deleted node is removed exactly when the quarantine ends', async (t) => {
+  const { client, pass, stop } = await start((fake) => {
+    fake.seed(Node, node('n'));
+    fake.seed(Pod, pod('p1', 'n'));
+  });
+  t.after(stop);
+  await pass(45_000);
+  client.removeNow(Node, 'n');
+  await pass(0);
+
+  await pass(39_999);
+  assert.deepEqual(names(client), ['p1']);
+  await pass(1);
+  assert.deepEqual(names(client), []);
+});
+
+test('the quarantine is shorter than the sweep period if --orphaned-pod-quarantine says so', async (t) => {
+  const flags = { 'terminated-pod-gc-threshold': 0, 'orphaned-pod-quarantine': 3_000 };
+  const { client, pass, stop } = await startHarness((deps) => [podGcController(deps, flags)]);
+  t.after(stop);
+  client.seed(Pod, pod('p1', 'gone'));
+  await pass(22_999);
+  assert.deepEqual(names(client), ['p1']);
+  await pass(1);
+  assert.deepEqual(names(client), []);
+});
+
+test('a node that returns and disappears again gets a whole new quarantine', async (t) => {
+  const { client, pass, stop } = await start((fake) => void fake.seed(Pod, pod('p1', 'n')));
+  t.after(stop);
+  client.seed(Node, node('n'));
+  await pass(30_000);
+  client.removeNow(Node, 'n');
+  await pass(0);
+
+  await pass(39_000);
+  assert.deepEqual(names(client), ['p1']);
+});
+
+test('running and pending pods are never collected, and cause no API requests', async (t) => {
+  const { client, pass, stop } = await start((fake) => {
+    fake.seed(Node, node('n'));
+    fake.seed(Pod, pod('p1'), pod('p2', 'n'), pod('p3', 'n'));
+  }, 1);
+  t.after(stop);
+  client.clearActions();
+  await pass(120_000);
+  assert.deepEqual(client.actions, []);
+});
+
+test('--terminated-pod-gc-threshold 1 keeps one finished pod, and 0 keeps all', async (t) => {
+  for (const [threshold, left] of [
+    [1, ['p2']],
+    [0, ['p1', 'p2']],
+  ] as const) {
+    const { client, stop } = await start((fake) => {
+      for (const name of ['p1', 'p2']) fake.seed(Pod, { ...pod(name), status: { phase: 'Failed' } });
+    }, threshold);
+    t.after(stop);
+    assert.deepEqual(names(client), left);
+  }
+});
+
+test('a deleted pod that was never scheduled is marked Failed, but not as disrupted', async (t) => {
+  const { client, stop } = await start((fake) => {
+    fake.seed(
+      Pod,
+      pod('p1', undefined, { deletionTimestamp: '2026-01-01T00:00:00Z', finalizers: ['example.com/a'] }),
+    );
+  });
+  t.after(stop);
+  const { phase, conditions } = client.find(Pod, 'default/p1')?.status ?? {};
+  assert.deepEqual([phase, conditions], ['Failed', undefined]);
+});
+
+test('a failed deletion is retried before the next sweep', async (t) => {
+  const { client, pass, stop } = await start((fake) => {
+    fake.seed(Pod, pod('p1', undefined, { deletionTimestamp: '2026-01-01T00:00:00Z' }));
+    fake.intercept(failing({ verb: 'delete' }));
+  });
+  t.after(stop);
+  await pass(1_000);
+  assert.deepEqual(names(client), []);
+});
+
+test("the pod of one of the lab's own processes stays when other pods on its missing node are collected", async (t) => {
+  const { client, pass, stop } = await start((fake) => {
+    const { spec, ...member } = pod('p1', 'gone');
+    fake.seed(Pod, { ...member, spec: { ...spec, schedulerName: 'kubelab-members' } }, pod('p2', 'gone'));
+  });
+  t.after(stop);
+  await pass(41_000);
+  assert.deepEqual(names(client), ['p1']);
 });

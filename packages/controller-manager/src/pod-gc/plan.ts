@@ -15,16 +15,14 @@ export interface GcView {
 export interface Collectable {
   readonly pod: CachedPod;
   /** The disruption to report in the pod's status, or undefined if the pod terminated on its own. */
-  readonly disruption?: { readonly reason: string; readonly message: string };
+  readonly disruption: { readonly reason: string; readonly message: string } | undefined;
 }
 
 /** Returns the pods that no kubelet will ever remove, without duplicates, in the order of upstream's four checks. */
 export function collectablePods({ pods, nodes, lostNodes, terminatedThreshold }: GcView): Collectable[] {
   const found = new Map<string, Collectable>();
-  const add = (pod: CachedPod, disruption?: Collectable['disruption']) => {
-    if (found.has(pod.metadata.uid)) return;
-    found.set(pod.metadata.uid, disruption === undefined ? { pod } : { pod, disruption });
-  };
+  const add = (pod: CachedPod, disruption?: Collectable['disruption']) =>
+    found.set(pod.metadata.uid, { pod, disruption });
   const terminated = pods.filter((pod) => isPodTerminal(pod) && !isTerminating(pod)).toSorted(byCreation);
   if (terminatedThreshold > 0) {
     for (const pod of terminated.slice(0, Math.max(0, terminated.length - terminatedThreshold))) add(pod);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CachedPod } from '../shared/pods.ts';
 import { podsToDelete } from '../shared/deletion-order.ts';
-import { BURST_PODS_MAX, planReplicas, type CachedOwner } from './plan.ts';
+import { BURST_PODS_MAX, planReplicas, type CachedOwner, replicaStatus } from './plan.ts';
 
 const pod = (i: number): CachedPod => ({
   metadata: {
@@ -70,4 +70,41 @@ test('scale-down deletes pods in order of phase, readiness, deletion cost, time 
     ])
       assert.equal(podsToDelete(pods, [], 1, NOW)[0], first, name);
   }
+});
+
+test('RS-3 a large ReplicaSet grows by at most the burst limit in one pass', () => {
+  const pods = Array.from({ length: 2 * BURST_PODS_MAX }, (_, i) => pod(i));
+  assert.equal(planReplicas(owner(10 * BURST_PODS_MAX), pods, pods, 0).createCount, BURST_PODS_MAX);
+});
+
+test('the status counts ready, available, fully labeled and terminating pods', () => {
+  const labels = { app: 'web' };
+  const set = {
+    metadata: { name: 'web', generation: 7 },
+    spec: { minReadySeconds: 3_600, template: { metadata: { labels } } },
+  } as unknown as CachedOwner;
+  const withMeta = (base: CachedPod, more: object) => ({ ...base, metadata: { ...base.metadata, ...more } });
+  const deleted = { deletionTimestamp: '2026-01-01T00:00:00Z' };
+  const pods = [
+    withMeta(running('available', { readyHours: 2 }), { labels }),
+    running('soon', { readyHours: 1 - 1 / HOUR_MS }),
+    running('later', { readyHours: 0.5 }),
+    running('starting', { isReady: false }),
+    withMeta(running('terminating'), deleted),
+    withMeta(running('also-terminating'), deleted),
+    withMeta(running('stopped', { phase: 'Failed' }), deleted),
+    running('failed', { phase: 'Failed' }),
+  ];
+
+  assert.deepEqual(replicaStatus(set, pods, undefined, { ms: NOW, text: '' }), {
+    status: {
+      replicas: 4,
+      fullyLabeledReplicas: 1,
+      readyReplicas: 3,
+      availableReplicas: 1,
+      terminatingReplicas: 2,
+      observedGeneration: 7,
+    },
+    nextCheckMs: 1,
+  });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Node, Pod, type Taint, type Toleration } from '@kubelab/api';
+import { getCondition, Node, Pod, type Taint, type Toleration } from '@kubelab/api';
 import { type Harness, podSpec, startHarness } from '../testing/harness.ts';
 import { taintEvictionController } from './controller.ts';
 
@@ -12,8 +12,9 @@ const forMinutes = (minutes: number): Toleration => ({
   tolerationSeconds: 60 * minutes,
 });
 
-function start(taints: Taint[], tolerations: Toleration[]): Promise<Harness> {
+function start(taints: Taint[], tolerations: Toleration[], gracefulPods = false): Promise<Harness> {
   return startHarness((deps) => [taintEvictionController(deps)], {
+    gracefulPods,
     prepare(client) {
       client.seed(Node, { metadata: { name: 'n1' }, spec: { taints } });
       client.seed(Pod, {
@@ -77,4 +78,103 @@ test('the toleration for unreachable nodes applies as soon as a NotReady node be
   client.mutate(Node, 'n1', ({ spec }) => void (spec.taints = [UNREACHABLE]));
   await quiet();
   assert.equal(client.objects(Pod).length, 0);
+});
+
+const podNames = ({ client }: Harness) => client.objects(Pod).map(({ metadata }) => metadata.name);
+const messages = ({ events }: Harness) => events.map(({ message }) => message);
+
+test('a pod is evicted if it is created on, or bound to, a node that is already tainted', async (t) => {
+  const harness = await start([UNREACHABLE], [forMinutes(5)]);
+  const { client, quiet, stop } = harness;
+  t.after(stop);
+  client.seed(Pod, {
+    metadata: { name: 'created', namespace: 'default' },
+    spec: { ...podSpec, nodeName: 'n1' },
+  });
+  client.seed(Pod, { metadata: { name: 'bound', namespace: 'default' }, spec: podSpec });
+  await quiet();
+  assert.deepEqual(podNames(harness), ['web', 'bound']);
+
+  client.mutate(Pod, 'default/bound', ({ spec }) => void (spec.nodeName = 'n1'));
+  await quiet();
+  assert.deepEqual(podNames(harness), ['web']);
+});
+
+test('the pods of a node that registers with a NoExecute taint are evicted', async (t) => {
+  const harness = await start([], []);
+  t.after(harness.stop);
+  harness.client.removeNow(Node, 'n1');
+  harness.client.seed(Node, { metadata: { name: 'n1' }, spec: { taints: [UNREACHABLE] } });
+  await harness.quiet();
+  assert.deepEqual(podNames(harness), []);
+});
+
+test('a pod is evicted once, exactly when its toleration ends, with the condition DisruptionTarget', async (t) => {
+  const harness = await start([UNREACHABLE], [forMinutes(5)], true);
+  const { client, pass, stop } = harness;
+  t.after(stop);
+  const touchTaints = (key: string) =>
+    client.mutate(Node, 'n1', ({ spec }) => void spec.taints?.push({ key, effect: 'NoSchedule' }));
+
+  await pass(5 * 60_000 - 1);
+  touchTaints('before');
+  await pass(0);
+  assert.deepEqual(client.writes(), []);
+
+  await pass(1);
+  const { metadata, status } = client.find(Pod, 'default/web') ?? {};
+  assert.ok(metadata?.deletionTimestamp);
+  assert.equal(getCondition(status?.conditions, 'DisruptionTarget')?.reason, 'DeletionByTaintManager');
+
+  touchTaints('after');
+  await pass(6 * 60_000);
+  assert.deepEqual(messages(harness), ['Marking for deletion Pod default/web']);
+});
+
+test('TE-2 removing the taint cancels the eviction, and a new taint starts a new countdown', async (t) => {
+  const harness = await start([UNREACHABLE], [forMinutes(5)]);
+  const { client, pass, stop } = harness;
+  t.after(stop);
+  await pass(4 * 60_000);
+  for (const taints of [[], [{ key: 'other', effect: 'NoSchedule' }], [UNREACHABLE]]) {
+    client.mutate(Node, 'n1', ({ spec }) => void (spec.taints = taints));
+    await pass(0);
+  }
+
+  await pass(4 * 60_000);
+  assert.deepEqual(messages(harness), ['Cancelling deletion of Pod default/web']);
+  await pass(60_000);
+  assert.deepEqual(podNames(harness), []);
+});
+
+test('TE-2 a pod that is recreated with the same name gets its whole toleration', async (t) => {
+  const harness = await start([UNREACHABLE], [forMinutes(5)]);
+  const { client, pass, stop } = harness;
+  t.after(stop);
+  await pass(4 * 60_000);
+  // The watch misses the deletion, as it does after a relist.
+  client.mutate(Pod, 'default/web', ({ metadata }) => void (metadata.uid = 'new'));
+
+  await pass(4 * 60_000);
+  assert.deepEqual(podNames(harness), ['web']);
+});
+
+test('TE-2 only a NoExecute taint for an unreachable node changes the length of a running countdown', async (t) => {
+  const other = { key: 'other', effect: 'NoExecute' };
+  const harness = await start([other], [{ ...forMinutes(5), ...other }]);
+  const { client, pass, stop } = harness;
+  t.after(stop);
+  client.mutate(Pod, 'default/web', ({ spec }) => void (spec.tolerations = [{ ...forMinutes(1), ...other }]));
+  client.mutate(Node, 'n1', ({ spec }) => void spec.taints?.push({ ...UNREACHABLE, effect: 'NoSchedule' }));
+
+  await pass(4 * 60_000);
+  assert.deepEqual(podNames(harness), ['web']);
+});
+
+test('an eviction is cancelled as soon as the pod tolerates the taint without a limit', async (t) => {
+  const harness = await start([UNREACHABLE], [forMinutes(5)]);
+  t.after(harness.stop);
+  harness.client.mutate(Pod, 'default/web', ({ spec }) => void (spec.tolerations = [{ operator: 'Exists' }]));
+  await harness.quiet();
+  assert.deepEqual(messages(harness), ['Cancelling deletion of Pod default/web']);
 });
