@@ -120,3 +120,58 @@ test('a delay includes the time for which the machine sleeps, and ignores a cloc
   await clock.advance(1);
   assert.deepEqual([queue.depth, clock.pendingTimers], [1, 0]);
 });
+
+test('WQ-3 a key without a delay is queued at once, and a replaced delay never fires', async () => {
+  const { clock, queue } = setUp();
+  queue.addAfter('now', 0);
+  queue.addAfter('soon', 1000);
+  queue.addAfter('soon', 1);
+  assert.equal(queue.depth, 1);
+
+  await clock.advance(1);
+  assert.deepEqual([await queue.get(), await queue.get()], ['now', 'soon']);
+  queue.done('soon');
+  await clock.advance(2000);
+  assert.equal(queue.depth, 0);
+});
+
+test('WQ-2 a key that rests after its pass is not processed again until the rest is over', async () => {
+  const { clock, queue } = setUp();
+  queue.add('a');
+  await queue.get();
+  queue.doneAfter('a', 100);
+  queue.add('a');
+
+  await clock.advance(99);
+  assert.equal(queue.depth, 0);
+  await clock.advance(1);
+  assert.equal(queue.depth, 1);
+});
+
+test('after a shutdown, no key is handed out and no timer keeps the process alive', async () => {
+  const { clock, queue } = setUp();
+  for (const key of ['resting', 'running', 'dirty', 'queued']) queue.add(key);
+  for (let worker = 0; worker < 3; worker++) await queue.get();
+  queue.doneAfter('resting', 100);
+  queue.add('dirty');
+  queue.addAfter('delayed', 100);
+
+  queue.shutDown();
+  queue.addAfter('late', 100);
+  queue.doneAfter('running', 100);
+  queue.done('dirty');
+  assert.deepEqual([await queue.get(), queue.waitingCount, clock.pendingTimers], [undefined, 0, 0]);
+});
+
+test('the metrics count retries, and a finished key is no longer unfinished work', async () => {
+  const [clock, metrics] = [new FakeClock(), new Metrics()];
+  const queue = new WorkQueue({ clock, metrics, name: 'jobs' });
+  queue.add('a');
+  await queue.get();
+  queue.addRateLimited('a');
+  queue.done('a');
+  await clock.advance(1000);
+
+  assert.equal(await metricValue(metrics, 'workqueue_retries_total', { name: 'jobs' }), 1);
+  assert.equal(await metricValue(metrics, 'workqueue_unfinished_work_seconds', { name: 'jobs' }), 0);
+});

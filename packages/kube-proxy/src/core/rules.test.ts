@@ -386,3 +386,94 @@ test('PROXY-5 a terminating endpoint keeps its UDP flows while it is serving', (
   const kept = changedUdp([], servicePorts([service('dns', { ports })], [{ ...ends, ports }], 'n'));
   assert.deepEqual(kept.get('10.96.0.7:53'), new Set(['10.0.0.1:53', '10.0.0.2:53']));
 });
+
+suite('the rules that a connection meets', () => {
+  const [HERE, THERE] = [
+    { address: '10.244.0.2', node: 'n1' },
+    { address: '10.244.1.2', node: 'n2' },
+  ];
+  const MASQUERADE = 'meta mark set meta mark or 0x4000';
+  const nodePort = {
+    type: 'NodePort',
+    ports: [{ name: 'http', port: 80, protocol: 'TCP', nodePort: 30_080 }],
+  };
+  const dnatTo = (...ends: End[]) =>
+    `meta l4proto tcp dnat ip to numgen random mod ${ends.length} map { ${ends.map(({ address }, i) => `${i} : ${address} . 8080`).join(', ')} }`;
+
+  function compile(
+    spec: Partial<Service['spec']>,
+    ends: readonly End[],
+    changed: Partial<ProxySettings> = {},
+  ) {
+    const ports = servicePorts([service('web', spec)], [slice('web', ends)], 'n1');
+    const { chains, sets, maps } = compileRules(ports, { ...settings, ...changed });
+    const element = (map: string, key: string) => maps.get(map)?.elements.get(key);
+    const follow = (verdict = '') => chains.get(/goto (\S+)/.exec(verdict)?.[1] ?? '') ?? [];
+    const clusterIp = follow(element('service-ips', '10.96.0.7 . tcp . 80'));
+    const nodePort = follow(element('service-nodeports', 'tcp . 30080'));
+    return { chains, sets, element, follow, clusterIp, nodePort };
+  }
+
+  test('a cluster IP balances over all endpoints, and masquerades outside clients and hairpin traffic', () => {
+    const { clusterIp, element } = compile({}, [HERE, THERE]);
+    assert.deepEqual(clusterIp, [`ip saddr != 10.244.0.0/16 ${MASQUERADE}`, dnatTo(HERE, THERE)]);
+    assert.equal(element('itself', '10.244.0.2 . 10.244.0.2'), '');
+  });
+
+  test('a node port masquerades its clients, and reaches the endpoints on all nodes', () => {
+    assert.deepEqual(compile(nodePort, [HERE, THERE]).nodePort, [MASQUERADE, dnatTo(HERE, THERE)]);
+  });
+
+  test('with externalTrafficPolicy Local, outside clients reach the local endpoint, and pods reach all', () => {
+    const { nodePort: rules, follow } = compile({ ...nodePort, externalTrafficPolicy: 'Local' }, [
+      HERE,
+      THERE,
+    ]);
+    assert.equal(rules.at(-1), dnatTo(HERE));
+    assert.deepEqual(follow(rules.find((rule) => rule.startsWith('ip saddr 10.244.0.0/16'))), [
+      dnatTo(HERE, THERE),
+    ]);
+  });
+
+  test('with internalTrafficPolicy Local and no local endpoint, packets to the cluster IP are dropped', () => {
+    const { element } = compile({ internalTrafficPolicy: 'Local' }, [THERE]);
+    assert.match(element('service-ips', '10.96.0.7 . tcp . 80') ?? '', / : drop$/);
+  });
+
+  test('an external IP without endpoints refuses connections', () => {
+    const { element } = compile({ externalIPs: ['192.0.2.7'] }, []);
+    assert.equal(element('no-endpoint-services', '192.0.2.7 . tcp . 80'), 'comment "default/web:http"');
+  });
+
+  test('the table has no chains that no connection can reach', () => {
+    const baseCount = compileRules([], settings).chains.size;
+    assert.equal(compile(nodePort, []).chains.size, baseCount);
+    assert.equal(compile({}, [HERE]).chains.size, baseCount + 1);
+  });
+
+  test('with ClientIP affinity, a client returns to its endpoint for the timeout', () => {
+    const affinity = {
+      sessionAffinity: 'ClientIP',
+      sessionAffinityConfig: { clientIP: { timeoutSeconds: 60 } },
+    };
+    const { clusterIp, follow, sets } = compile(affinity, [HERE]);
+    const [[set, definition] = []] = sets;
+    assert.match(definition ?? '', /timeout 60s/);
+    assert.deepEqual(follow(clusterIp.find((rule) => rule.startsWith(`ip saddr @${set} `))), [
+      `update @${set} { ip saddr }`,
+      'meta l4proto tcp dnat to 10.244.0.2:8080',
+    ]);
+  });
+
+  test('without br_netfilter, connections from pods are masqueraded too', () => {
+    assert.ok(
+      compile({}, [HERE], { bridgeBypass: true }).clusterIp.includes(`ip saddr 10.244.0.0/16 ${MASQUERADE}`),
+    );
+  });
+
+  test('the IPv6 table matches IPv6 addresses', () => {
+    const { chains, maps } = compileRules([], { ...settings, family: 'IPv6' });
+    assert.match(chains.get('services')?.[0] ?? '', /^ip6 daddr /);
+    assert.match(maps.get('service-ips')?.type ?? '', /^ipv6_addr /);
+  });
+});

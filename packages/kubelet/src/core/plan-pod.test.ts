@@ -60,6 +60,7 @@ interface Case {
   readonly snapshot: PodSnapshot;
   readonly probes?: Partial<ProbeResults>;
   readonly previous?: PodStatus;
+  readonly replaced?: ReadonlySet<string>;
   /**
    * The expected actions. `+name#attempt` starts a container, and `-name(reason)` kills one. `sandbox#n` creates a sandbox, and `finished`
    * means that the pod has finished.
@@ -294,11 +295,96 @@ const cases: Case[] = [
     snapshot: { sandboxes: [], containers: [] },
     want: '',
   },
+  {
+    title: 'a new pod that never restarts still starts once',
+    pod: pod(jobSpec),
+    snapshot: { sandboxes: [], containers: [] },
+    want: 'sandbox#0 +a#0 +b#0',
+  },
+  {
+    title: 'a pod that never restarts is finished if it loses its sandbox while its containers run',
+    pod: pod(jobSpec),
+    snapshot: { sandboxes: [dead], containers: [record('a', 'running'), record('b', 'running')] },
+    want: 'finished',
+  },
+  {
+    title: 'with OnFailure, a new sandbox gets the interrupted containers, but not the completed ones',
+    pod: pod({ restartPolicy: 'OnFailure' }),
+    snapshot: { sandboxes: [dead], containers: [record('a', 'running'), record('b', 'exited')] },
+    want: 'sandbox#1 +a#1',
+  },
+  {
+    title: 'a container that was stopped for a resize restarts even if it exited with 0',
+    pod: pod({ restartPolicy: 'OnFailure' }),
+    snapshot: inSandbox(record('a', 'exited'), record('b', 'exited')),
+    replaced: new Set(['a-0']),
+    want: '+a#1',
+  },
+  {
+    title: 'POD-4 a changed image restarts the container even with Never',
+    pod: pod(jobSpec),
+    snapshot: inSandbox(record('a', 'running', { hash: 'old' }), record('b', 'exited')),
+    want: '-a(changed) +a#1',
+  },
+  {
+    title: 'a pod is not finished while a restart rule awaits the exit code of a killed container',
+    pod: pod({
+      ...jobSpec,
+      containers: [{ name: 'a', image, restartPolicy: 'Never', restartPolicyRules: [] }, ...init('b')],
+    }),
+    snapshot: inSandbox(record('a', 'running'), record('b', 'running')),
+    probes: { liveness: () => 'failed' },
+    want: '-a(liveness) -b(liveness)',
+  },
+  {
+    title: 'a sidecar that fails its liveness probe is restarted',
+    pod: pod({ ...jobSpec, initContainers: [sidecar] }),
+    snapshot: inSandbox(record('side', 'running'), record('a', 'running'), record('b', 'running')),
+    probes: { liveness: (id) => (id === 'side-0' ? 'failed' : 'passed') },
+    want: '-side(liveness) +side#1',
+  },
+  {
+    title: 'a crashed sidecar does not delay the restart of a container while another one runs',
+    pod: pod({ initContainers: [sidecar] }),
+    snapshot: inSandbox(record('side', 'exited'), record('a', 'running'), record('b', 'exited')),
+    want: '+side#1 +b#1',
+  },
+  {
+    title: 'after the only container has exited, just the last sidecar can delay its restart',
+    pod: pod({ initContainers: [sidecar, ...init('i')], containers: init('a') }),
+    snapshot: inSandbox(record('side', 'exited'), record('a', 'exited')),
+    want: '+side#1 +a#1',
+  },
+  {
+    title: 'a debug container starts once, even while an init container runs',
+    pod: pod({ initContainers: init('i'), ephemeralContainers: init('debug') }),
+    snapshot: inSandbox(record('i', 'running')),
+    want: '+debug#0',
+  },
+  {
+    title: 'a container that the status shows as running, but that the runtime has lost, has failed',
+    pod: pod({ ...jobSpec, containers: init('a') }),
+    snapshot: inSandbox(),
+    previous: {
+      containerStatuses: [
+        { name: 'a', image, imageID: '', ready: true, restartCount: 0, state: { running: {} } },
+      ],
+    },
+    want: 'finished',
+  },
 ];
 
-for (const { title, pod: wanted = pod(), snapshot, probes = {}, previous, want } of cases) {
+for (const {
+  title,
+  pod: wanted = pod(),
+  snapshot,
+  probes = {},
+  previous,
+  replaced = new Set<string>(),
+  want,
+} of cases) {
   test(title, () => {
-    const plan = planPod({ pod: wanted, snapshot, probes: { ...healthy, ...probes }, previous });
+    const plan = planPod({ pod: wanted, snapshot, probes: { ...healthy, ...probes }, previous, replaced });
     const words = [
       ...(plan.isFinished ? ['finished'] : []),
       ...(plan.newSandbox === undefined ? [] : [`sandbox#${plan.newSandbox.attempt}`]),

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Lease, Node } from '@kubelab/api';
-import { FakeKubeClient } from '@kubelab/client/testing';
+import { errors, Lease, Node } from '@kubelab/api';
+import { failing, FakeKubeClient } from '@kubelab/client/testing';
 import { silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { renewNodeLease } from './node-lease.ts';
 
-function startLease() {
+function startLease({ isRegistered = true } = {}) {
   const clock = new FakeClock();
   const client = new FakeKubeClient({ clock });
   const [node] = client.seed(Node, { metadata: { name: 'node-1' }, spec: {} });
@@ -18,7 +18,7 @@ function startLease() {
       log: silentLogger,
       nodeName: 'node-1',
       flags: { 'node-lease-duration-seconds': 4 },
-      reporter: { node },
+      reporter: { node: isRegistered ? node : undefined },
     },
     stop.signal,
   );
@@ -88,5 +88,43 @@ test('the timeout for renewing the node Lease grows when the API server responds
   assert.notEqual(lease()?.spec.renewTime, undefined);
   client.update = update;
   await clock.advance(2_000);
+  await end();
+});
+
+test('the timeout doubles after each failed renewal up to 10 s, and shrinks slowly after a slow one', async () => {
+  const { clock, client, end } = startLease();
+  await clock.advance(500);
+  const timeoutsMs: (number | undefined)[] = [];
+  const replies = ['fail', 'fail', 'fail', 'fail', 3_000, 0, 0];
+  const update = client.update.bind(client);
+  client.update = async (type, object, options) => {
+    timeoutsMs.push(options?.timeoutMs);
+    const reply = replies.shift() ?? 0;
+    if (typeof reply === 'string') throw new Error('timed out');
+    await clock.sleep(reply);
+    return update(type, object, options);
+  };
+
+  await clock.advance(40_000);
+  assert.deepEqual(timeoutsMs.slice(0, 6), [1_000, 2_000, 4_000, 8_000, 10_000, 10_000]);
+  assert.ok((timeoutsMs[6] ?? 0) > 5_000 && (timeoutsMs[6] ?? 0) < 10_000);
+  assert.equal(timeoutsMs.at(-1), 1_000);
+  await end();
+});
+
+test('a Lease that always conflicts is retried once per interval, not in a loop', async () => {
+  const { clock, client, end } = startLease();
+  await clock.advance(500);
+  client.intercept(failing({ verb: 'update' }, errors.conflict(Lease, 'node-1'), 100));
+  client.clearActions();
+  await clock.advance(1_000);
+  assert.equal(client.writes().length, 2);
+  await end();
+});
+
+test('the Lease has no owner while the Node is not registered', async () => {
+  const { clock, lease, end } = startLease({ isRegistered: false });
+  await clock.advance(10);
+  assert.deepEqual([lease()?.spec.holderIdentity, lease()?.metadata.ownerReferences], ['node-1', undefined]);
   await end();
 });

@@ -10,6 +10,7 @@ for (const [nodes, percentage, want] of [
   [1000, 20, 200],
   [1000, 1, 100],
   [1000, 100, 1000],
+  [20_000, 1, 200],
 ] as const) {
   test(`with ${nodes} nodes and percentage ${percentage ?? 'unset'}, the search stops after ${want} feasible nodes`, () => {
     assert.equal(nodesToFind(nodes, percentage), want);

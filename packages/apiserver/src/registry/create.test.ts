@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { ConfigMap, errors } from '@kubelab/api';
+import { AmendmentConflictError } from '../objects/objects.ts';
+import { Harness } from '../testing/harness.ts';
+import type { Call } from './call.ts';
+import { attributesOf } from './create.ts';
+
+const MAPS = '/api/v1/namespaces/default/configmaps';
+const SERVICES = '/api/v1/namespaces/default/services';
+let api: Harness;
+
+before(async () => void (api = await Harness.start()));
+after(() => api.stop());
+
+const post = (metadata: object, query = '', path = MAPS) =>
+  api.ask(`POST ${path}${query}`, { body: { metadata } });
+
+test('generateName applies only without a name, and is cut so that the name has at most 63 characters', async () => {
+  assert.equal((await post({ name: 'given', generateName: 'a-' })).json.metadata.name, 'given');
+  assert.equal(
+    (await post({ name: 'given', generateName: 'a-' })).json.message,
+    'configmaps "given" already exists',
+  );
+  assert.match(
+    (await post({ name: '', generateName: `b${'a'.repeat(99)}` })).json.metadata.name,
+    /^ba{57}\w{5}$/,
+  );
+  assert.match((await post({})).json.message, /name or generateName is required/);
+});
+
+test('a generated name that is taken is replaced, up to eight times', async (t) => {
+  const taken = () => Promise.reject(errors.alreadyExists(ConfigMap, 'a-xxxxx'));
+  t.mock.method(api.server.objects, 'create', taken, { times: 7 });
+  assert.equal((await post({ generateName: 'a-' })).code, 201);
+
+  t.mock.method(api.server.objects, 'create', taken, { times: 8 });
+  assert.match((await post({ generateName: 'a-' })).json.message, /not able to generate a unique name/);
+  assert.equal((await post({ generateName: 'NOT VALID' })).code, 422);
+});
+
+test('a create gives 409 Conflict if its quota keeps changing', async (t) => {
+  t.mock.method(api.server.objects, 'create', () => Promise.reject(new AmendmentConflictError()));
+  assert.equal((await post({ name: 'charged' })).json.reason, 'Conflict');
+});
+
+test('a new object may not have a resourceVersion, except 0 or in a dry run', async () => {
+  assert.match(
+    (await post({ name: 'rv', resourceVersion: '1' })).json.message,
+    /resourceVersion should not be set/,
+  );
+  const { code, json } = await post({ name: 'rv', resourceVersion: '1' }, '?dryRun=All');
+  assert.deepEqual([code, json.metadata.resourceVersion], [201, undefined]);
+  assert.ok(Number((await post({ name: 'rv', resourceVersion: '0' })).json.metadata.resourceVersion) > 0);
+});
+
+test("the server sets the uid, creationTimestamp and namespace, whatever the client's object says", async () => {
+  const claimed = { uid: 'mine', creationTimestamp: '2001-01-01T00:00:00Z' };
+  const { metadata } = (await post({ name: 'identity', ...claimed })).json;
+  assert.ok(metadata.uid !== claimed.uid && metadata.creationTimestamp > claimed.creationTimestamp);
+
+  assert.equal((await post({ name: 'elsewhere', namespace: 'other' })).code, 400);
+  assert.equal(
+    (await post({ name: 'n', namespace: 'other' }, '', '/api/v1/nodes')).json.metadata.namespace,
+    undefined,
+  );
+});
+
+test('a dry run fails like the real create if the name or the cluster IP is taken', async () => {
+  await post({ name: 'stays' });
+  await post({ name: 'goes', finalizers: ['example.com/hold'] });
+  await api.ask(`DELETE ${MAPS}/goes`);
+  await api.server.objects.upToDate();
+  assert.match(
+    (await post({ name: 'stays' }, '?dryRun=All')).json.message,
+    /^configmaps "stays" already exists/,
+  );
+  assert.match((await post({ name: 'goes' }, '?dryRun=All')).json.message, /^object is being deleted/);
+
+  const spec = { clusterIP: '10.96.0.77', ports: [{ port: 80 }] };
+  await api.make(SERVICES, { metadata: { name: 'first' }, spec });
+  const second = await api.ask(`POST ${SERVICES}?dryRun=All`, {
+    body: { metadata: { name: 'second' }, spec },
+  });
+  assert.match(second.json.message, /already allocated/);
+});
+
+test('a duplicate owner reference is dropped with a warning that does not blame admission', async () => {
+  const owner = { apiVersion: 'v1', kind: 'Node', name: 'n', uid: '1' };
+  const { json, warnings } = await post({ name: 'owned', ownerReferences: [owner, owner] });
+  assert.deepEqual(json.metadata.ownerReferences, [owner]);
+  assert.match(warnings.join(), /^.metadata.ownerReferences contains duplicate entries; /);
+});
+
+test("a webhook gets the request's options, and cannot overwrite an earlier audit annotation", () => {
+  const callWith = (query: string) =>
+    ({ info: {}, query: new URLSearchParams(query), annotations: new Map() }) as Call;
+  const options = (query: string, operation: 'CREATE' | 'CONNECT' = 'CREATE') =>
+    attributesOf(callWith(query), operation, undefined, undefined).options();
+  const plain = { kind: 'CreateOptions', apiVersion: 'meta.k8s.io/v1' };
+  assert.deepEqual(options(''), plain);
+  assert.deepEqual(options('dryRun=All&fieldManager=me'), { ...plain, dryRun: ['All'], fieldManager: 'me' });
+  assert.equal(options('', 'CONNECT'), undefined);
+
+  const call = callWith('');
+  for (const value of ['first', 'second'])
+    attributesOf(call, 'DELETE', undefined, undefined).annotate('key', value);
+  assert.equal(call.annotations.get('key'), 'first');
+});
