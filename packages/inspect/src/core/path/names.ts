@@ -8,6 +8,7 @@ import { podDns, podDomain, podHostname } from '@kubelab/api/pod-dns';
 import { canonicalAddress } from '@kubelab/api/service-ports';
 import { nameOf, some } from '../why/facts.ts';
 import { SERVICES } from '../why/kinds.ts';
+import { isSystemPod } from '../why/own-objects.ts';
 import { ipsOf, keyOf, type Trip, urlWith } from './cluster.ts';
 import { connect } from './connect.ts';
 import { withDiagnosis } from './listeners.ts';
@@ -132,7 +133,10 @@ function whyOtherServer(query: Query, server: string | undefined): Step {
       ? ['hostNetwork', 'ClusterFirstWithHostNet']
       : ['its dnsPolicy', 'ClusterFirst'];
   const text = `Because of ${setting}, ${nameOf(pod)} uses the node's name server, which does not know Services.`;
-  return failed('DNS', 'dns-policy', text, `Set \`dnsPolicy: ${policy}\` and recreate the pod.`);
+  const next = isSystemPod(pod)
+    ? "Use the Service's IP address. The cluster's own pods must work without cluster DNS."
+    : `Set \`dnsPolicy: ${policy}\` and recreate the pod.`;
+  return failed('DNS', 'dns-policy', text, next);
 }
 
 /** Explains a name that belongs to an existing Service, but has no address. */

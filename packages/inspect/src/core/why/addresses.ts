@@ -6,6 +6,7 @@ import { nearest } from '@kubelab/component-base/flags';
 import { because, type Explanation, nameOf, some, type Subject } from './facts.ts';
 import { CONFIG_MAPS, SERVICES } from './kinds.ts';
 import { errorsIn, quote } from './logs.ts';
+import { isSystemPod } from './own-objects.ts';
 import { quotaFor, withQuota } from './quota.ts';
 import { type Lookup, subjectOf } from './rules.ts';
 
@@ -101,6 +102,8 @@ export async function checkAddresses(
   const errors = errorsIn(log);
   const mention = (word = '') => errors.findLast((line) => line.match(/\w[\w.-]*\w/g)?.includes(word));
   const found: Addresses = { calls: [], wrong: [], failing: [] };
+  if (isSystemPod(pod)) return found;
+
   const neighbours = await look.list<Service>(SERVICES);
   const isOwn = ({ metadata, spec }: Service) =>
     metadata.namespace === pod.metadata.namespace &&

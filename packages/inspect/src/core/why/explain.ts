@@ -17,6 +17,7 @@ import {
   unknown,
 } from './facts.ts';
 import { isKind, PODS } from './kinds.ts';
+import { withoutOwnEdits } from './own-objects.ts';
 import { whyGone } from './pod.ts';
 
 const CHARACTERS_MAX = 1000;
@@ -90,11 +91,18 @@ export function find(facts: Facts): Finding {
   if (noController !== undefined) return { ...noController, source: facts };
   if (facts.isIncomplete === true) return unknown(`${title(facts)} was not examined.`, 'nothing');
   const awaited = facts.awaited && find(facts.awaited);
-  const found = rulesFor(subject, object).explain(
+  const byRules = rulesFor(subject, object).explain(
     { ...facts, object },
     isProblem(awaited) ? awaited : undefined,
     awaited !== undefined && 'notes' in awaited ? awaited.notes : undefined,
   );
+  const found: Finding =
+    'cause' in byRules
+      ? withoutOwnEdits(facts, byRules)
+      : {
+          ...byRules,
+          ...(byRules.notes && { notes: byRules.notes.map((note) => withoutOwnEdits(facts, note)) }),
+        };
   if ('outcome' in found && found.outcome === 'healthy' && found.notes?.some(isWarning))
     return {
       ...found,

@@ -44,6 +44,8 @@ export interface Facts<T = AnyObject> {
   readonly isIncomplete?: boolean;
   /** Set if the object depends on a controller manager and none is running. */
   readonly noController?: Explanation | undefined;
+  /** Set if kubelab created the object or its workload. `isUnchanged` is false if the user may have edited that. */
+  readonly origin?: { readonly name: string; readonly isUnchanged: boolean } | undefined;
   /** For an object that does not exist: a quota that may have rejected it. */
   readonly quota?: Explanation | undefined;
 }

@@ -9,6 +9,7 @@ import { whyDown } from './components.ts';
 import { find } from './explain.ts';
 import { type AnyObject, type Facts, isProblem, nameOf, type Subject, timeOf } from './facts.ts';
 import { EVENTS, isKind, type Kind, ONLY_METADATA, pathOf, PODS, type Read, type ReadText } from './kinds.ts';
+import { originOf } from './own-objects.ts';
 import { quotaFor } from './quota.ts';
 import type { Lookup } from './rules.ts';
 
@@ -96,11 +97,12 @@ export class Question {
       };
     const stale = `nothing acts on ${subject.kind} ${subject.name} and its status may be out of date`;
     const rules = rulesFor(subject, object);
-    const [related, noController] = await Promise.all([
+    const [related, noController, origin] = await Promise.all([
       rules.gather === undefined ? {} : look.optional(rules.gather(object, look)),
       rules.needsController === true ? look.optional(whyDown('controller-manager', stale, look)) : undefined,
+      look.optional(originOf(object, look)),
     ]);
-    return { ...facts, ...related, isIncomplete: related === undefined, noController };
+    return { ...facts, ...related, isIncomplete: related === undefined, noController, origin };
   }
 
   /**
