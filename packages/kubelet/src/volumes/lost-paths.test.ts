@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { PodObject } from '../core/types.ts';
-import { cniPathWarner, lostPathWarner } from './lost-paths.ts';
+import { cniPathWarner, lostPathWarner, userPathWarner } from './lost-paths.ts';
 
 const MOUNTS = `2 1 8:1 /volumes/a /var/lib/my\\040data rw - ext4 /dev/sda1 rw
 1 0 0:50 / / rw - overlay overlay rw
@@ -43,6 +43,22 @@ test('only a volume that a container can write to causes a warning', async () =>
   assert.deepEqual(await warnings('/opt', mounts({ name: 'other' })), []);
   assert.deepEqual(await warnings('/opt', mounts(), { persistentVolumeClaim: { readOnly: true } }), []);
   assert.equal((await warnings('/opt/disk', { volumeDevices: [{ name: 'v' }] })).length, 1);
+});
+
+test("only an empty folder at the path of a user's files causes a hint about mounts", async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'lost-paths-'));
+  const eventsOf = async (path: string, folders?: RegExp) => {
+    const events: string[] = [];
+    const warn = userPathWarner((_pod, ...words) => void events.push(words.join(' ')), folders);
+    await warn({} as PodObject, { name: 'v' }, path);
+    return events.join();
+  };
+
+  assert.match(await eventsOf(folder.path, /lost-paths-/), /^Warning HostPathEmpty .* "mounts"/);
+  assert.equal(await eventsOf(folder.path), '');
+  await writeFile(join(folder.path, 'file'), '');
+  for (const path of [folder.path, join(folder.path, 'file')])
+    assert.equal(await eventsOf(path, /lost-paths-/), '');
 });
 
 test('a pod that can write to a CNI folder is told to use containerd', async () => {

@@ -1,5 +1,6 @@
 /** Warns about volumes whose files will be lost, or will not have the effect that the pod expects. */
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
+import { harmless } from '@kubelab/component-base/errors';
 import { mountsWithin } from '@kubelab/component-base/remove-tree';
 import type { KubeletContext } from '../context.ts';
 import { type PodObject, podContainers, type VolumeSpec } from '../core/types.ts';
@@ -30,6 +31,22 @@ export function cniPathWarner(event: KubeletContext['event']): PathWarner {
       `Volume "${volume.name}" mounts ${path}, but this node's Docker runtime does not call CNI plugins. ` +
       'To use one, create the lab with --runtime containerd';
     event(pod, 'Warning', 'CNIPluginIgnored', message);
+  };
+}
+
+/** The folders in which Docker Desktop's node sees the user's files. */
+const USER_FOLDER = /^\/(Users|home|host_mnt|mnt\/[a-z]|run\/desktop\/mnt\/host)\/[^/]/;
+
+/** Warns a pod that probably expects the user's files, but gets an empty folder. */
+export function userPathWarner(event: KubeletContext['event'], folders = USER_FOLDER): PathWarner {
+  return async (pod, volume, path) => {
+    if (!folders.test(path)) return;
+    const entries = await readdir(path).catch(harmless('only a warning depends on it, and it may be a file'));
+    if (entries?.length !== 0) return;
+    const message =
+      `Volume "${volume.name}" mounts ${path}, which is an empty folder on the node. ` +
+      'A node only sees the folders of your machine that are in its "mounts" (docs/reference/configuration.md)';
+    event(pod, 'Warning', 'HostPathEmpty', message);
   };
 }
 

@@ -10,7 +10,7 @@ import { BlockDevices } from './block-devices.ts';
 import type { DriverVolumes } from './driver-volumes.ts';
 import { hostPathGuard } from './host-path.ts';
 import { LabVolumes } from './lab-volumes.ts';
-import { cniPathWarner, lostPathWarner } from './lost-paths.ts';
+import { cniPathWarner, lostPathWarner, userPathWarner } from './lost-paths.ts';
 import { VolumeManager } from './volume-manager.ts';
 
 interface VolumeDeps extends KubeletContext {
@@ -58,6 +58,7 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     guard: hostPathGuard(facts.ownPaths, flags['private-runtime']),
     warnIfLost: warning === undefined ? undefined : lostPathWarner(deps.event, warning),
     warnIfIgnored: runtime.scheme === 'docker' ? cniPathWarner(deps.event) : undefined,
+    warnIfEmpty: userPathWarner(deps.event),
     provideLogs: (pod) => deps.logFiles.provideFor(pod),
     sources: { objects, tokens, fields },
     labVolumes: new LabVolumes({ nodeDir: join(rootDir, 'volumes'), sharedDir: flags['shared-volumes-dir'] }),

@@ -53,6 +53,7 @@ export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' 
   readonly warnIfLost?: PathWarner | undefined;
   /** Set if the runtime does not read the node's CNI folders. */
   readonly warnIfIgnored?: PathWarner | undefined;
+  readonly warnIfEmpty?: PathWarner | undefined;
   /** Creates the node's log files, if the pod mounts them. */
   provideLogs?(pod: PodObject): Promise<void>;
   /** Opens the contents of an image volume as an archive stream. */
@@ -100,7 +101,7 @@ export class VolumeManager {
       const { path } = await state.once(volume.name, async () => {
         if (volume.hostPath !== undefined) await this.#options.provideLogs?.(pod);
         const prepared = await this.#prepare(pod, volume);
-        for (const warn of [this.#options.warnIfLost, this.#options.warnIfIgnored])
+        for (const warn of [this.#options.warnIfLost, this.#options.warnIfIgnored, this.#options.warnIfEmpty])
           if (prepared.nodePath !== undefined) await warn?.(pod, volume, prepared.nodePath);
         return prepared;
       });

@@ -18,6 +18,7 @@ import {
   eventText,
   type Explanation,
   type Facts,
+  findEvent,
   type Finding,
   healthy,
   isProblem,
@@ -218,7 +219,7 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
   if (worst !== undefined) return worst;
   if (!isPodReady(pod) && unready.length === 0) return whyNotReadyYet(facts);
   if (unready.length > 0) return whyUnfinished(facts, all);
-  const notes = [...repeatedWarnings(facts, all), ...imageNotes(facts)];
+  const notes = [...repeatedWarnings(facts, all), ...imageNotes(facts), ...emptyPathNotes(facts)];
   for (const status of all) {
     const end = status.lastState?.terminated;
     const agoMs = facts.nowMs - Date.parse(end?.finishedAt ?? '');
@@ -297,6 +298,14 @@ function repeatedWarnings(facts: Known<Pod>, all: readonly ContainerStatus[]): E
     isProbe ? "Check the probe's settings and the container's log." : 'Fix the error in the event.',
   );
   return [{ ...found, weight: 'warning' }];
+}
+
+function emptyPathNotes(facts: Known<Pod>): Explanation[] {
+  const event = findEvent(facts, ['HostPathEmpty']);
+  if (event === undefined) return [];
+  const next = "To use a folder of your machine, add it to the node's `mounts` in the lab's configuration.";
+  const answer = `${title(facts)} started with an empty hostPath folder. ${next}`;
+  return [{ ...because('volume', answer, [eventText(event)], next), weight: 'note' }];
 }
 
 function whyNotReadyYet(facts: Known<Pod>): Explanation {
