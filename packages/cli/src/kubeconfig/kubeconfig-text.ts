@@ -29,6 +29,9 @@ interface Entry {
     }[];
   };
 }
+export type EntryNames = Readonly<Record<'cluster' | 'user' | 'context', string>>;
+/** One string names all three entries. */
+type Names = string | EntryNames;
 export type Kubeconfig = { readonly [CURRENT]?: string } & { readonly [list in ListName]?: readonly Entry[] };
 
 export interface ContextOptions {
@@ -39,18 +42,19 @@ export interface ContextOptions {
 }
 
 /**
- * Adds the cluster and the user of the lab's kubeconfig (`own`) under this name, with a context, and makes that
+ * Adds the cluster and the user of the lab's kubeconfig (`own`) under these names, with a context, and makes that
  * current. Entries that exist keep the user's settings, such as the namespace or other credentials.
  */
 export function addContext(
   text: string,
   file: string,
   own: Kubeconfig,
-  name: string,
+  names: Names,
   { restoresPrevious = true, keepsCurrent = false, namespace }: ContextOptions = {},
 ): string {
   const config = new KubeconfigText(withRenewedCredentials(text, JSON.stringify(own)), file);
-  config.complete(own, { cluster: name, user: name, context: name });
+  const name = entryNames(names).context;
+  config.complete(own, entryNames(names));
   if (namespace) config.setNamespace(name, namespace);
   if (keepsCurrent) return config.toString();
 
@@ -82,14 +86,14 @@ export function withUsableContext(text: string, file: string, own: Kubeconfig): 
 }
 
 /**
- * Removes the entries with this name, and restores the previous current context. Returns the new text, or undefined if there are no such
+ * Removes the entries with these names, and restores the previous current context. Returns the new text, or undefined if there are no such
  * entries.
  */
-export function removeContext(text: string, file: string, name: string): string | undefined {
+export function removeContext(text: string, file: string, names: Names): string | undefined {
   // A file that does not mention the lab is not parsed, so it may even be invalid.
-  if (!text.includes(name)) return undefined;
+  if (!text.includes(entryNames(names).cluster)) return undefined;
   const config = new KubeconfigText(text, file);
-  return config.remove(name) ? config.toString() : undefined;
+  return config.remove(entryNames(names)) ? config.toString() : undefined;
 }
 
 /** Returns the cluster entry with this name. */
@@ -97,13 +101,20 @@ export function clusterIn(text: string, file: string, name: string): Entry['clus
   return new KubeconfigText(text, file).entry('clusters', name)?.cluster;
 }
 
-/** Reports whether this name belongs to a cluster, or to a user or context that is not for the lab (`own`). */
-export function isNameTaken(text: string, file: string, own: Kubeconfig, name: string): boolean {
-  const config = new KubeconfigText(text, file);
-  const [cluster, user, context] = LISTS.map((list) => config.entry(list, name));
-  if (cluster !== undefined || (context !== undefined && context.context?.cluster !== name)) return true;
+/** Reports whether one of the names belongs to a cluster, or to a user or context that is not for the lab (`own`). */
+export function isNameTaken(text: string, file: string, own: Kubeconfig, given: Names): boolean {
+  const [config, names] = [new KubeconfigText(text, file), entryNames(given)];
+  const [cluster, user, context] = LISTS.map((list) => config.entry(list, names[kindOf(list)]));
+  if (cluster !== undefined || (context !== undefined && context.context?.cluster !== names.cluster))
+    return true;
   return user !== undefined && !hasLabCertificate(user, own);
 }
+
+function entryNames(names: Names): EntryNames {
+  return typeof names === 'string' ? { cluster: names, user: names, context: names } : names;
+}
+
+const kindOf = (list: ListName) => list.slice(0, -1) as keyof EntryNames;
 
 function hasLabCertificate({ user }: Entry, own: Kubeconfig): boolean {
   return issuedBy(String(own.clusters?.[0]?.cluster?.[CA]), user?.[CERTIFICATE]) !== undefined;
@@ -140,7 +151,7 @@ class KubeconfigText {
   }
 
   /** Adds the entries that are missing, and updates the cluster's address and CA. */
-  complete(own: Kubeconfig, names: Readonly<Record<'cluster' | 'user' | 'context', string>>): void {
+  complete(own: Kubeconfig, names: EntryNames): void {
     const { [CA]: ca, ...fields } = own.clusters?.[0]?.cluster ?? {};
     const cluster = this.entry('clusters', names.cluster)?.cluster ?? {};
     // kubectl rejects embedded CA data beside either of these fields.
@@ -178,14 +189,18 @@ class KubeconfigText {
     this.#set(CURRENT, node);
   }
 
-  /** Removes the entries with this name, and reports whether there were any. */
-  remove(name: string): boolean {
-    const lists = LISTS.flatMap((list) => this.#list(list) ?? []);
-    const isNamed = (item: unknown) => isMap(item) && item.get('name') === name;
-    if (!lists.some(({ items }) => items.some(isNamed))) return false;
-    const previous = this.#skipInHistory(name);
-    for (const list of lists) list.items = list.items.filter((item) => !isNamed(item));
-    if (this.value()[CURRENT] === name) this.setCurrent(previous);
+  /** Removes the entries with these names, and reports whether there were any. */
+  remove(names: EntryNames): boolean {
+    const isNamed = (list: ListName, item: unknown) =>
+      isMap(item) && item.get('name') === names[kindOf(list)];
+    if (!LISTS.some((list) => this.#list(list)?.items.some((item) => isNamed(list, item)))) return false;
+
+    const previous = this.#skipInHistory(names.context);
+    for (const list of LISTS) {
+      const entries = this.#list(list);
+      if (entries !== undefined) entries.items = entries.items.filter((item) => !isNamed(list, item));
+    }
+    if (this.value()[CURRENT] === names.context) this.setCurrent(previous);
     return true;
   }
 
@@ -229,7 +244,7 @@ class KubeconfigText {
     if (entry === undefined)
       throw new UsageError(`${this.#file}: ${list}: "${name}" must not use YAML aliases or merge keys`);
 
-    const kind = list.slice(0, -1) as 'cluster' | 'user' | 'context';
+    const kind = kindOf(list);
     const had: Readonly<Record<string, unknown>> = this.entry(list, name)?.[kind] ?? {};
     if (!isMap(entry.get(kind))) entry.set(kind, this.#document.createNode(had));
     for (const [key, value] of Object.entries(fields)) {

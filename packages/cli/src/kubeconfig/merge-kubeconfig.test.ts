@@ -145,6 +145,57 @@ suite("the user's kubeconfig file", () => {
     assert.deepEqual(asKubectl(await readFile(path, 'utf8')), asKubectl(THEIRS));
   });
 
+  const KUBEADM = 'kubernetes-admin@kubernetes';
+  const namesIn = async () => {
+    const { clusters, users, contexts } = asKubectl(await readFile(path, 'utf8'));
+    return [clusters, users, contexts].map((list) => list?.map(({ name }) => name).join());
+  };
+
+  test("a lab like kubeadm gets kubeadm's names, and all three entries are removed with it", async () => {
+    const lab = await labOf('a', KUBEADM);
+    await writeFile(path, THEIRS);
+    for (const each of [lab, lab]) assert.equal(await mergeIntoKubeconfig(each), KUBEADM);
+    assert.deepEqual(await namesIn(), ['work,kubernetes', 'me,kubernetes-admin', `no,${KUBEADM}`]);
+
+    const second = await labOf('b', KUBEADM);
+    assert.equal(await mergeIntoKubeconfig(second), 'kubelab-b');
+    for (const { plan } of [second, lab]) await removeFromKubeconfig(plan);
+    assert.deepEqual(asKubectl(await readFile(path, 'utf8')), asKubectl(THEIRS));
+  });
+
+  test("kubeadm's names are not used if another cluster has one, in any of kubectl's files", async () => {
+    const lab = await labOf('a', KUBEADM);
+    const other = join(folder, 'other');
+    process.env.KUBECONFIG = `${path}:${other}`;
+    for (const theirs of [
+      THEIRS.replaceAll('work', 'kubernetes'),
+      THEIRS.replaceAll(/\bme\b/g, 'kubernetes-admin'),
+    ])
+      for (const file of [path, other]) {
+        await Promise.all([path, other].map((each) => writeFile(each, each === file ? theirs : THEIRS)));
+        const before = asKubectl(await readFile(path, 'utf8'));
+        await mergeIntoKubeconfig(lab);
+        assert.deepEqual(
+          (await namesIn()).map((names) => names?.split(',')[1]),
+          [KUBEADM, KUBEADM, KUBEADM],
+        );
+        await removeFromKubeconfig(lab.plan);
+        assert.deepEqual(asKubectl(await readFile(path, 'utf8')), before);
+      }
+  });
+
+  test('entries that version 0.6.0 named after the context keep their names', async () => {
+    const lab = await labOf('a', KUBEADM);
+    const entries = asKubectl(await adminKubeconfig(lab));
+    const extensions = [{ name: 'kubelab.dev/lab', extension: { name: 'a' } }];
+    const clusters = [{ cluster: { ...entries.clusters?.[0]?.cluster, extensions } }];
+    await writeFile(path, addContext('', path, { ...entries, clusters }, KUBEADM));
+    await mergeIntoKubeconfig(lab);
+    assert.deepEqual(await namesIn(), [KUBEADM, KUBEADM, KUBEADM]);
+    await removeFromKubeconfig(lab.plan);
+    assert.deepEqual(await namesIn(), ['', '', '']);
+  });
+
   /** Calls `changeKubeconfig` with these arguments in another process. */
   const changeElsewhere = (words: string, stdout: number | 'pipe' = 'pipe') => {
     const script = `import { changeKubeconfig } from '${import.meta.resolve('./merge-kubeconfig.ts')}'; await changeKubeconfig(${words});`;

@@ -12,7 +12,7 @@ import { type DriverLab, labHome } from '@kubelab/lab';
 import { adminKubeconfig } from '@kubelab/lab/folder';
 import { describeLab, type LabPlan, machineName } from '@kubelab/lab/plan';
 import { ownStream, writeUserFile } from '../write-user-file.ts';
-import type { ContextOptions, Kubeconfig } from './kubeconfig-text.ts';
+import type { ContextOptions, EntryNames, Kubeconfig } from './kubeconfig-text.ts';
 
 const LOCK_TRIES = 40;
 const LOCK_POLL_MS = 50;
@@ -29,17 +29,41 @@ const OWN_ENTRY = /name"?: *"?kubelab[-.]/;
  */
 export async function mergeIntoKubeconfig(lab: DriverLab, options?: ContextOptions): Promise<string> {
   const [{ plan }, path, own] = [lab, userKubeconfig(), await ownEntries(lab)];
-  const { addContext, isNameTaken } = await import('./kubeconfig-text.ts');
-  const [before, { context }] = [await savedText(path), plan];
-  const isFree = context !== undefined && !isNameTaken(before, path, own, context);
-  const [name = contextName(plan)] = isFree ? [context] : await ownContexts(plan, before, path);
-  const cluster = { ...own.clusters?.[0]?.cluster, ...(name === context && { extensions: [markOf(plan)] }) };
-  const add = (text: string) => addContext(text, path, { ...own, clusters: [{ cluster }] }, name, options);
+  const { addContext } = await import('./kubeconfig-text.ts');
+  const names = await chooseNames(plan, own, path);
+  const isMarked = names.context === plan.context;
+  const cluster = { ...own.clusters?.[0]?.cluster, ...(isMarked && { extensions: [markOf(plan)] }) };
+  const add = (text: string) => addContext(text, path, { ...own, clusters: [{ cluster }] }, names, options);
 
   await mkdir(dirname(path), { recursive: true });
   await changeKubeconfig(path, add, { keepsOriginal: true });
-  return name;
+  return names.context;
 }
+
+/** Entries that were merged earlier keep their names. Otherwise the best names that are free are chosen. */
+async function chooseNames(plan: LabPlan, own: Kubeconfig, path: string): Promise<EntryNames> {
+  const { isNameTaken } = await import('./kubeconfig-text.ts');
+  const [merged] = await ownNames(plan, await savedText(path), path);
+  if (merged !== undefined && merged.context === plan.context) return merged;
+
+  const others = kubeconfigPaths(undefined).filter((each) => each !== path && !isOfLab(each));
+  for (const names of wantedNames(plan)) {
+    // The first file's entries hide those of the others, where `kubernetes` may be a real cluster.
+    const files = names.cluster === names.context ? [path] : [path, ...others];
+    const taken = files.map(async (file) => isNameTaken(await savedText(file), file, own, names));
+    if (!(await Promise.all(taken)).includes(true)) return names;
+  }
+  return allNamed(contextName(plan));
+}
+
+/** Returns the names for the lab's `context` setting, the best first. kubeadm names a context `USER@CLUSTER`. */
+function wantedNames({ context }: LabPlan): EntryNames[] {
+  if (context === undefined) return [];
+  const [user = context, cluster] = context.split('@');
+  return [...(cluster === undefined ? [] : [{ cluster, user, context }]), allNamed(context)];
+}
+
+const allNamed = (name: string): EntryNames => ({ cluster: name, user: name, context: name });
 
 /** Returns the cluster, the user and the context of the lab's administrator. */
 export async function ownEntries(lab: DriverLab): Promise<Kubeconfig> {
@@ -91,21 +115,21 @@ export async function repairLabKubeconfig(lab: DriverLab, warn: (line: string) =
 /** Removes the lab's context. If there is none, the file is not written. */
 export async function removeFromKubeconfig(plan: LabPlan): Promise<void> {
   const path = userKubeconfig();
-  for (const name of await ownContexts(plan, await savedText(path), path)) {
+  for (const names of await ownNames(plan, await savedText(path), path)) {
     const { removeContext } = await import('./kubeconfig-text.ts');
-    await changeKubeconfig(path, (text) => removeContext(text, path, name));
+    await changeKubeconfig(path, (text) => removeContext(text, path, names));
   }
 }
 
 /** Returns the names that the lab has in this kubeconfig. A name such as `minikube` counts only with the lab's mark. */
-async function ownContexts(plan: LabPlan, text: string, path: string): Promise<string[]> {
-  const { context } = plan;
-  const usual = text.includes(contextName(plan)) ? [contextName(plan)] : [];
-  if (context === undefined || !text.includes(markOf(plan).name)) return usual;
+async function ownNames(plan: LabPlan, text: string, path: string): Promise<EntryNames[]> {
+  const usual = text.includes(contextName(plan)) ? [allNamed(contextName(plan))] : [];
+  if (plan.context === undefined || !text.includes(markOf(plan).name)) return usual;
 
   const { clusterIn } = await import('./kubeconfig-text.ts');
-  const marks = [clusterIn(text, path, context)?.extensions].flat();
-  return marks.some((mark) => isDeepStrictEqual(mark, markOf(plan))) ? [context, ...usual] : usual;
+  const isMarked = ({ cluster }: EntryNames) =>
+    [clusterIn(text, path, cluster)?.extensions].flat().some((mark) => isDeepStrictEqual(mark, markOf(plan)));
+  return [...wantedNames(plan).filter(isMarked), ...usual];
 }
 
 function markOf(plan: LabPlan) {
