@@ -1,14 +1,26 @@
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { constants, existsSync } from 'node:fs';
-import { access, mkdir, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import {
+  access,
+  mkdir,
+  readdir,
+  readFile,
+  readlink,
+  rename,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { LAB_VOLUMES_DIR } from '@kubelab/api/storage-class';
 import { errorMessage, type Logger } from '@kubelab/component-base';
-import { harmless, ifMissing } from '@kubelab/component-base/errors';
+import { expecting, harmless, ifMissing } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
+import { renewedKubeconfig } from '@kubelab/lab/folder';
 import { holdsNodeState, type NodeMount } from '@kubelab/lab/plan';
 import { findNatTool, findProgram, missingControllers } from '@kubelab/lab/processes';
 import { kubeletFolders, MANIFESTS } from './children.ts';
@@ -42,7 +54,7 @@ const STALE_FILES = [
 /** Prepares a node's environment for its engine. Every step is idempotent. Returns what the node's cgroups support. */
 export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCgroups> {
   await mkdir(MANIFESTS, { recursive: true });
-  await linkAdminKubeconfig().catch((error: unknown) => {
+  await copyAdminKubeconfig().catch((error: unknown) => {
     log.warn('could not create /root/.kube/config', { err: errorMessage(error) });
   });
   await linkVolumes(flags).catch((error: unknown) => {
@@ -119,12 +131,28 @@ export async function ownMachineId(dataDir: string): Promise<string> {
   return path;
 }
 
-/** Lets root use kubectl on a control-plane node. A link, unlike a copy, stays valid when the certificates are renewed. */
-async function linkAdminKubeconfig(): Promise<void> {
-  const [admin, own] = ['/etc/kubernetes/admin.conf', '/root/.kube/config'];
-  if (!existsSync(admin) || existsSync(dirname(own))) return;
-  await mkdir(dirname(own));
-  await symlink(admin, own);
+/**
+ * Lets root use kubectl on a control-plane node, with a copy of `admin.conf` as in kubeadm's instructions. Later
+ * starts keep the user's edits, and only replace a certificate that has been renewed.
+ */
+export async function copyAdminKubeconfig(
+  admin = '/etc/kubernetes/admin.conf',
+  own = '/root/.kube/config',
+): Promise<void> {
+  const fresh = await readFile(admin, 'utf8').catch(ifMissing);
+  if (fresh === undefined) return;
+
+  // Releases before 0.7.0 created a link, through which a command could overwrite `admin.conf`.
+  const isLink = (await readlink(own).catch(expecting('ENOENT', 'EINVAL'))) === admin;
+  if (isLink || !existsSync(dirname(own))) {
+    await mkdir(dirname(own), { recursive: true });
+    await writeFile(`${own}.new`, fresh, { mode: 0o600 });
+    return await rename(`${own}.new`, own);
+  }
+
+  const text = await readFile(own, 'utf8').catch(ifMissing);
+  const renewed = text && (await renewedKubeconfig(text, fresh));
+  if (renewed && renewed !== text) await writeFile(own, renewed);
 }
 
 /** Links the folders of the built-in storage classes to the paths that their PersistentVolumes show. */

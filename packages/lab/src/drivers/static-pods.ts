@@ -73,7 +73,7 @@ export async function placePodFiles(
   };
   for (const [file, text] of Object.entries(credentials))
     if (!keepsFilesMissing || !(await node.isRemoved(file)))
-      await place(file, text, /\.(crt|pub)$/.test(file) ? 0o644 : 0o600);
+      await place(file, text, file.endsWith('.crt') ? 0o644 : 0o600);
   const name = manifestFile(lab.plan, member);
   if ((await node.read(`${MANIFESTS}/${name}`)) === undefined) await node.move(name, `${MANIFESTS}/${name}`);
   // Earlier versions of kubelab kept a full copy of the manifest that they had written, in `manifest.json`.

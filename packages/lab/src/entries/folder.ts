@@ -27,5 +27,6 @@ export {
   ensurePki,
   labPkiPlan,
   pkiExpiry,
+  renewedKubeconfig,
 } from '../folder/pki.ts';
 export { gatewayAccess, storeAccess } from '../folder/store-access.ts';

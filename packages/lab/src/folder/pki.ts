@@ -81,6 +81,11 @@ export async function adminKubeconfig({ folder, plan }: DriverLab): Promise<stri
   return adminKubeconfigText(access, String(ca), { cert: String(cert), key: String(key) });
 }
 
+/** Returns a kubeconfig's text with the renewed certificate and key that the kubeconfig `fresh` has. */
+export async function renewedKubeconfig(text: string, fresh: string): Promise<string> {
+  return (await import('@kubelab/pki/kubeconfig')).withRenewedCredentials(text, fresh);
+}
+
 /** Reads the CA's certificate and a user's certificate and key from the lab's folder `pki`. */
 export function credentialsOf(pki: string, user: string) {
   try {
