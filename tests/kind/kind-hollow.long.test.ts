@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { generateKeyPairSync, verify } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { KIND_HEADER, KindCaller } from '../support/kind.ts';
 import { ownName } from '../support/lab.ts';
@@ -29,6 +32,25 @@ test("kubelab reset and restore keep kind's node names, but a restored backup is
     nodes,
   );
   assert.match((await caller.run(`kubelab kind create cluster -n ${name}`)).stderr, /was not created by/);
+});
+
+test('a mounted sa.key signs the tokens of service accounts', async () => {
+  await using caller = new KindCaller('hollow');
+  const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  await writeFile(join(caller.home, 'own.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }));
+  const input = `${KIND_HEADER}nodes: [{extraMounts: [{hostPath: own.key, containerPath: /etc/kubernetes/pki/sa.key}]}]`;
+  await caller.output(`kubelab kind create cluster -n ${ownName('key')} --config -`, { input });
+
+  const token = (await caller.output('kubectl create token default')).trim();
+  const [header, payload, signature = ''] = token.split('.');
+  assert.ok(
+    verify('sha256', Buffer.from(`${header}.${payload}`), publicKey, Buffer.from(signature, 'base64url')),
+  );
+  const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec: { token } };
+  const user = await caller.output('kubectl create -f - -o jsonpath={.status.user.username}', {
+    input: JSON.stringify(review),
+  });
+  assert.equal(user, 'system:serviceaccount:default:default');
 });
 
 test('a cluster that fails to start is deleted, unless --retain is given', async () => {

@@ -59,6 +59,16 @@ export function isMemberPod(pod: {
   return pod.spec?.schedulerName === MEMBERS_SCHEDULER;
 }
 
+/** The name by which the supervisor knows a member's pod, such as `etcd-1`. The pod may be named after a node. */
+export function memberPodId({
+  metadata: { name, labels, annotations },
+}: {
+  readonly metadata: DeepReadonly<NewMeta>;
+}): string {
+  const index = /-\d+$/.exec(annotations?.['kubelab.dev/member'] ?? '')?.[0];
+  return labels?.['tier'] === 'control-plane' && index ? `${labels['component']}${index}` : (name ?? '');
+}
+
 /**
  * An annotation on pods in `kube-system`. It names a container that the node does not start, because kubelab runs a built-in component in
  * its place.

@@ -1,4 +1,5 @@
 import { builtInContainer, errors, type FieldError, invalid, isMemberPod, queryBoolean } from '@kubelab/api';
+import { memberPodId } from '@kubelab/api/pods';
 import type { Lookup } from '../objects/lookup.ts';
 import type { Call } from '../registry/call.ts';
 import type { Outcome } from '../request/messages.ts';
@@ -41,7 +42,7 @@ export async function podLog(call: Call, kubelets: KubeletClient, lookup: Lookup
     const value = query.get(name);
     if (value !== null) options.set(name, value);
   }
-  const name = isBuiltIn ? `${container}-${nodeName}` : info.name;
+  const name = isBuiltIn ? `${container}-${nodeName}` : isMemberPod(pod) ? memberPodId(pod) : info.name;
   const place = [info.namespace, name, container].map((part) => encodeURIComponent(part)).join('/');
   const isUnverified = queryBoolean(query.get('insecureSkipTLSVerifyBackend'));
   const path = `/containerLogs/${place}?${options.toString()}`;

@@ -7,6 +7,7 @@ import {
   Pod,
   type ResourceType,
 } from '@kubelab/api';
+import { memberPodId } from '@kubelab/api/pods';
 import type { Lookup } from '../objects/lookup.ts';
 import type { Call } from '../registry/call.ts';
 import type { Handlers } from '../registry/dispatch.ts';
@@ -104,7 +105,9 @@ function head({ metadata }: KubeObject, kind: string, isDeclared: boolean, taken
 function containersOf(summary: Summary | undefined, { metadata }: Pod, by: 'name' | 'uid') {
   // A kubelet reports a static pod under that pod's own UID, which the mirror pod has in an annotation.
   const uid = metadata.annotations?.['kubernetes.io/config.mirror'] ?? metadata.uid;
-  const found = summary?.pods?.find(({ podRef }) => podRef[by] === (by === 'uid' ? uid : metadata.name));
+  const found = summary?.pods?.find(
+    ({ podRef }) => podRef[by] === (by === 'uid' ? uid : memberPodId({ metadata })),
+  );
   return (found?.containers ?? []).flatMap((container) => {
     const figures = usageOf(container);
     return figures === undefined ? [] : [{ name: container.name, ...figures }];

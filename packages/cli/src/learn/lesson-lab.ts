@@ -153,10 +153,10 @@ async function planLessonLab(
   const folder = new LabFolder(name);
   await folder.requireOwn();
   const kubeadm = likeConfig('kubeadm');
-  // As on Killercoda, pods can run on both nodes.
+  // As on Killercoda, pods can run on both nodes, and the control plane requests little.
   const nodes = kubeadm.nodes?.map(({ taints: _, ...node }) => node);
   const flags = { driver: wanted, timings, ...(!isSystemdName(name) && ORDINARY) };
-  const asked = requestOf(name, flags, { ...kubeadm, nodes }, undefined);
+  const asked = requestOf(name, flags, { ...kubeadm, nodes, conventions: undefined }, undefined);
   const { driver, gaps } = await usableDriver(asked.driver, { mayInstall: yes, report });
   await requireConsent(lessons, driver, yes);
   const request = { ...asked, driver, runtime: asked.runtime ?? (await chooseRuntime(driver, report.info)) };

@@ -147,6 +147,7 @@ const SETTING_CHANGES: Record<SettingName, Change[]> = {
   storageProvisioner: [
     { file: { storageProvisioner: 'docker.io/hostpath' }, reported: /storageProvisioner .* ignored/ },
   ],
+  conventions: [{ file: { conventions: 'kubeadm' }, reported: /conventions .* ignored/ }],
   loadBalancerHostname: [
     { file: { loadBalancerHostname: 'localhost' }, reported: /loadBalancerHostname .* ignored/ },
   ],

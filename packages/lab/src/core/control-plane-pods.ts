@@ -5,7 +5,16 @@
 import { quantityValue } from '@kubelab/api/quantity';
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { formatNetwork, networkSize, parseNetwork, splitList } from '@kubelab/component-base/ip';
-import { findMember, type LabPlan, LESSON_NODES, type MemberKind, type MemberPlan } from './plan.ts';
+import { describeLab } from './description.ts';
+import { marksOf } from './node-marks.ts';
+import {
+  findMember,
+  type LabPlan,
+  LESSON_NODES,
+  type MemberKind,
+  type MemberPlan,
+  membersOf,
+} from './plan.ts';
 import type { NodeSettings } from './settings.ts';
 import { PROGRAM_NAMES } from './upstream.ts';
 
@@ -94,9 +103,36 @@ export interface MemberProgram {
   readonly volumes: readonly HostVolume[];
 }
 
+/** The resource requests of kubeadm's pods, by container. */
+export const KUBEADM_REQUESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  etcd: { cpu: '100m', memory: '100Mi' },
+  'kube-apiserver': { cpu: '250m' },
+  'kube-controller-manager': { cpu: '200m' },
+  'kube-scheduler': { cpu: '100m' },
+  coredns: { cpu: '100m', memory: '70Mi' },
+};
+
+/** kubeadm requires two CPUs. On a smaller node, its requests would leave too little for other pods. */
+function hasKubeadmRequests(plan: LabPlan, node: string): boolean {
+  const cpus = quantityValue(findMember(plan, node)?.node?.cpu ?? plan.nodeCpu) ?? 0;
+  return describeLab(plan).hasKubeadmConventions && cpus >= 2;
+}
+
 /**
- * Returns the CPU request of a control-plane pod. The default is larger than kubeadm's, so that components can renew their Leases in time
- * on a busy machine.
+ * If the control plane runs outside the nodes, returns the nodes on which kubeadm would run it. The pods that
+ * represent it are bound to them, so that their requests take up the same room.
+ */
+export function nominalHosts(plan: LabPlan): string[] {
+  if (controlPlaneNodes(plan).size > 0) return [];
+  return membersOf(plan, 'node')
+    .filter((node) => CONTROL_PLANE_ROLE in (marksOf(plan, node).labels ?? {}))
+    .map(({ name }) => name)
+    .filter((name) => hasKubeadmRequests(plan, name));
+}
+
+/**
+ * Returns the CPU request of a control-plane pod that does not get kubeadm's. The default is larger, so that
+ * components can renew their Leases in time on a busy machine.
  *
  * The much smaller requests of Killercoda's clusters are used in two cases: in lessons, whose scripts may expect those values, and when the
  * defaults would add up to more than half of the node's CPU.
@@ -112,6 +148,9 @@ export function cpuRequest(plan: LabPlan, member: MemberPlan): string {
 
 export function memberManifest(plan: LabPlan, member: MemberPlan, program: MemberProgram): object {
   const component = componentOf(member.kind);
+  const requests = hasKubeadmRequests(plan, member.host ?? '')
+    ? KUBEADM_REQUESTS[component]
+    : { cpu: cpuRequest(plan, member) };
   const volumes = program.volumes.map(({ name, path, type }) => ({ name, hostPath: { path, type } }));
   return {
     apiVersion: 'v1',
@@ -136,7 +175,7 @@ export function memberManifest(plan: LabPlan, member: MemberPlan, program: Membe
           command: program.command,
           ...(program.env === undefined ? {} : { env: program.env }),
           ...program.probes,
-          resources: { requests: { cpu: cpuRequest(plan, member) } },
+          resources: { requests },
           volumeMounts: program.volumes.map(({ name, path, mountPath = path, isWritable = false }) => ({
             name,
             mountPath,

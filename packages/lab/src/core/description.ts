@@ -140,6 +140,8 @@ interface RequiredCapabilities {
 interface PresetCapabilities {
   /** False if the lab starts without one, as a kubeadm cluster does. */
   readonly hasDefaultStorageClass: boolean;
+  /** Whether nodes have the labels, and system pods the resource requests, that kubeadm gives them. */
+  readonly hasKubeadmConventions: boolean;
   /** Whether `up` installs the tools that exercises for kubeadm use on the nodes. */
   readonly getsNodeTools: boolean;
   /** Whether an unknown node name from a course leads to a hint about `--like`. */
@@ -267,6 +269,7 @@ function presetCapabilities(plan: LabPlan): PresetCapabilities {
   const isLikeKubeadm = init === 'systemd';
   return {
     hasDefaultStorageClass: !isLikeKubeadm || storageProvisioner !== undefined,
+    hasKubeadmConventions: plan.conventions === 'kubeadm',
     getsNodeTools: isLikeKubeadm,
     suggestsPresets: !isLikeKubeadm,
     isMinikubeProfile: storageProvisioner === 'k8s.io/minikube-hostpath' && context !== undefined,

@@ -1,5 +1,6 @@
 /** The labels and taints that a lab gives its nodes. Kubelets are not allowed to set roles themselves. Pure. */
 import type { DeepReadonly, NodeSpec, ObjectMeta, Taint } from '@kubelab/api';
+import { describeLab } from './description.ts';
 import { hasKindObjects } from './kind-addons.ts';
 import { type LabPlan, type MemberPlan, membersOf } from './plan.ts';
 import type { NodeSettings } from './settings.ts';
@@ -14,21 +15,31 @@ export const STOPPING = { key: 'kubelab.dev/stopping', effect: 'NoSchedule' };
 export interface NodeMarks extends Pick<NodeSettings, 'labels' | 'taints'> {
   /** Only set for the nodes of a kind cluster. Nodes with a provider ID get no worker role label, because kind does not set one. */
   readonly providerId?: string | undefined;
+  /** True if a node without a role label keeps it that way, as with kubeadm. */
+  readonly hasNoDefaultRole?: true;
 }
 
-/** Returns the node's settings. In a kind cluster, they include the defaults that kind and kubeadm would add, such as labels. */
+/** Returns the node's settings. They include the labels that kubeadm, kind or minikube would add to a lab like theirs. */
 export function marksOf(plan: LabPlan, { name, node: given = {} }: MemberPlan): NodeMarks {
   const node = given.role ? { ...given, labels: { [ROLE + given.role]: '', ...given.labels } } : given;
-  if (!hasKindObjects(plan)) return node;
-  const isExcluded = `${ROLE}control-plane` in (node.labels ?? {}) && membersOf(plan, 'node').length > 1;
-  return {
-    ...node,
-    labels: {
-      ...(isExcluded ? { 'node.kubernetes.io/exclude-from-external-load-balancers': '' } : {}),
-      ...node.labels,
-    },
-    providerId: `kind://docker/${plan.kindCluster ?? plan.name}/${name}`,
+  const { hasKubeadmConventions, isMinikubeProfile } = describeLab(plan);
+  const isKind = hasKindObjects(plan);
+  if (!isKind && !hasKubeadmConventions) return node;
+
+  // kind removes this label if the cluster has only one node.
+  const isExcluded =
+    `${ROLE}control-plane` in (node.labels ?? {}) && (!isKind || membersOf(plan, 'node').length > 1);
+  const labels = {
+    ...(isExcluded && { 'node.kubernetes.io/exclude-from-external-load-balancers': '' }),
+    ...(isMinikubeProfile && {
+      'minikube.k8s.io/name': plan.context?.split('@').at(-1) ?? '',
+      'minikube.k8s.io/primary': 'false',
+    }),
+    ...node.labels,
   };
+  return isKind
+    ? { ...node, labels, providerId: `kind://docker/${plan.kindCluster ?? plan.name}/${name}` }
+    : { ...node, labels, hasNoDefaultRole: true };
 }
 
 export interface MarkedNode {
@@ -64,9 +75,15 @@ export function marksPatch({ metadata, spec }: MarkedNode, marks: NodeMarks): ob
   };
 }
 
-function labelsOf({ labels = {}, providerId }: NodeMarks, present?: object): Record<string, string> {
+function labelsOf(
+  { labels = {}, providerId, hasNoDefaultRole }: NodeMarks,
+  present?: object,
+): Record<string, string> {
   const hasRole = Object.keys({ ...present, ...labels }).some((label) => label.startsWith(ROLE));
-  return { ...(hasRole || providerId !== undefined ? {} : { [`${ROLE}worker`]: '' }), ...labels };
+  return {
+    ...(hasRole || hasNoDefaultRole || providerId !== undefined ? {} : { [`${ROLE}worker`]: '' }),
+    ...labels,
+  };
 }
 
 /**

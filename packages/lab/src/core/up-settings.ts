@@ -283,6 +283,7 @@ export const SETTINGS = {
     values: ['k8s.io/minikube-hostpath', 'docker.io/hostpath'],
     onChange: 'ignored',
   },
+  conventions: { key: 'conventions', values: ['kubeadm'], onChange: 'ignored' },
   loadBalancerHostname: { key: 'loadBalancerHostname', values: ['localhost'], onChange: 'ignored' },
   publishServices: {
     flag: 'publish-services',

@@ -17,7 +17,13 @@ export {
   KUBEADM_PKI,
   MEMBER_ADDRESS,
 } from '../core/component-files.ts';
-export { controlPlaneNodes, hostedBy, workerCount } from '../core/control-plane-pods.ts';
+export {
+  controlPlaneNodes,
+  hostedBy,
+  KUBEADM_REQUESTS,
+  nominalHosts,
+  workerCount,
+} from '../core/control-plane-pods.ts';
 export {
   composeCommand,
   type DriverCapabilities,

@@ -23,6 +23,11 @@ const flags = {
     type: 'string',
     description: "the URL of the API server in which the lab's containers are shown as pods",
   },
+  'member-pods-nodes': {
+    type: 'list',
+    default: [],
+    description: "the nodes to which the control plane's pods are bound, with kubeadm's resource requests",
+  },
   'host-routes': {
     type: 'list',
     default: [],
@@ -61,7 +66,8 @@ export const containerSupervisor: ComponentOptions<typeof flags> = {
     if (server === undefined) return;
     const { clock, log, flags } = context;
     const pki = dirname(flags['client-ca-file']);
-    context.onStop(showMembers(lab, { server, pki, routes: flags['host-routes'], clock, log }));
+    const [routes, hosts] = [flags['host-routes'], flags['member-pods-nodes']];
+    context.onStop(showMembers(lab, { server, pki, routes, hosts, clock, log }));
     if (flags.tunnel) {
       imageServer.on('connect', (request, socket: Socket) => void serveTunnel(request, socket));
       context.onStop(keepMarker({ api: new ApiClient(pki, 'members'), server, clock, log }, lab.images));
@@ -76,10 +82,14 @@ export interface ShowOptions extends Pick<Context, 'clock' | 'log'> {
   readonly server: string;
   readonly pki: string;
   readonly routes: readonly string[];
+  readonly hosts?: readonly string[];
 }
 
 /** Shows the lab's components as pods, and applies the nodes' labels and taints. Returns a function that stops this. */
-export function showMembers(lab: ContainerLab, { server, pki, routes, clock, log }: ShowOptions): () => void {
+export function showMembers(
+  lab: ContainerLab,
+  { server, pki, routes, hosts, clock, log }: ShowOptions,
+): () => void {
   const watch = watchContainers(lab, routes, clock, log);
   const read = async () => {
     const members = (await watch.read()).toSorted((a, b) => (a.member < b.member ? -1 : 1));
@@ -87,7 +97,9 @@ export function showMembers(lab: ContainerLab, { server, pki, routes, clock, log
     const kindNodes = hasKindObjects ? kindControlPlanes(members.map(shownMember)) : undefined;
     return {
       server,
-      wanted: members.flatMap((each) => podsOfMember(shownMember(each), () => each.command, kindNodes)),
+      wanted: members.flatMap((each) =>
+        podsOfMember(shownMember(each), () => each.command, kindNodes, hosts),
+      ),
       processes: members.map(({ member, state, pid, restarts, exitCode }) => ({
         name: member,
         state: state === 'restarting' ? ('waiting' as const) : state,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { isMemberPod, isMirrorPod, type Pod, type PodStatus } from '@kubelab/api';
+import { memberPodId } from '@kubelab/api/pods';
 import { type Allocator, type DriverName, type LabRequest, planLab } from '@kubelab/lab/plan';
 import type { KeptProcess } from '@kubelab/lab/processes';
 import { hasStateChanged, isSamePod, memberOfPod, memberPods, memberPodStatus } from './member-pods.ts';
@@ -60,6 +61,35 @@ suite('pods that represent cluster components', () => {
     );
     assert.equal(memberOfPod(plan.members, 'kube-scheduler-a-control-plane')?.member.name, 'scheduler-1');
     assert.equal(memberOfPod(plan.members, 'coredns-a-worker')?.component, 'dns');
+  });
+
+  test("with kubeadm's conventions, the control plane and DNS take up room on the control-plane node", () => {
+    const nodeSettings = [{ name: 'minikube', role: 'control-plane' as const }];
+    const requesting = (more: Partial<LabRequest>) =>
+      memberPods(planned('netns', { nodeSettings, ...more }), String).filter(
+        ({ pod }) => pod.spec.containers[0]?.resources,
+      );
+    const pods = requesting({ conventions: 'kubeadm' });
+    assert.deepEqual(
+      pods.map(({ pod: { metadata, spec } }) =>
+        [metadata.name, spec.nodeName, spec.containers[0]?.resources?.requests?.['cpu']].join(' '),
+      ),
+      [
+        'etcd-minikube minikube 100m',
+        'kube-apiserver-minikube minikube 250m',
+        'dns-minikube minikube 100m',
+        'kube-controller-manager-minikube minikube 200m',
+        'kube-scheduler-minikube minikube 100m',
+      ],
+    );
+    const members = pods.map(({ member }) => member);
+    assert.deepEqual(
+      pods.map(({ pod }) => memberOfPod(members, memberPodId(pod))?.member),
+      members,
+    );
+
+    assert.deepEqual(requesting({}), []);
+    assert.deepEqual(requesting({ conventions: 'kubeadm', nodeCpu: '1' }), []);
   });
 
   test('nodeName is the real node for kube-proxy pods, and the placeholder "control-plane" for control plane pods', () => {

@@ -2,12 +2,21 @@
  * Builds the pods in `kube-system` that represent the lab's members, much as mirror pods represent kubeadm's control plane. Pure.
  *
  * A node's kube-proxy and DNS pods are bound to that node. The control plane runs outside the nodes, so its pods have a `nodeName` for
- * which no Node object exists. All these pods are mirror pods, so `kubectl drain` skips them. They tolerate every NoExecute taint.
+ * which no Node object exists, unless the lab has kubeadm's conventions. All these pods are mirror pods, so
+ * `kubectl drain` skips them. They tolerate every NoExecute taint.
  */
 import { rfc3339 } from '@kubelab/component-base';
 import type { ShownMember } from '@kubelab/lab';
 import type { ContainerStateTerminated, ContainerStatus, NewObject, Pod, PodStatus } from '@kubelab/lab/api';
-import { describeLab, hasKindObjects, type LabPlan, type MemberKind, memberCommand } from '@kubelab/lab/plan';
+import {
+  describeLab,
+  hasKindObjects,
+  KUBEADM_REQUESTS,
+  type LabPlan,
+  memberCommand,
+  type MemberKind,
+  nominalHosts,
+} from '@kubelab/lab/plan';
 import type { KeptProcess } from '@kubelab/lab/processes';
 
 /**
@@ -56,11 +65,12 @@ export interface WantedPod {
 export function memberPods(plan: LabPlan, configOf: (member: string) => string): WantedPod[] {
   const { members, hasPodNetwork, keepsPodsWithoutNode } = describeLab(plan);
   const kindNodes = hasKindObjects(plan) ? kindControlPlanes(plan.members) : undefined;
+  const hosts = nominalHosts(plan);
   return plan.members.flatMap((member, i) => {
     const isShown = member.kind === 'node' ? hasPodNetwork : keepsPodsWithoutNode;
     if (!isShown || members[i]?.runsAs === 'static-pod') return [];
     const paths = { config: configOf(member.name), data: `data/${member.name}` };
-    return podsOfMember(member, () => memberCommand(plan, member, paths), kindNodes);
+    return podsOfMember(member, () => memberCommand(plan, member, paths), kindNodes, hosts);
   });
 }
 
@@ -76,18 +86,24 @@ export function kindControlPlanes(members: readonly ShownMember[]): string[] {
  *
  * `kindNodes` is set only for a kind cluster, and lists its control plane nodes. In a kind cluster, control plane pods are named after
  * those nodes, as with kubeadm. A kind cluster's nodes get no mirror pods, because their components run as ordinary pods.
+ *
+ * `hosts` is the result of `nominalHosts`. Pods on these nodes have kubeadm's names and resource requests.
  */
 export function podsOfMember(
   member: ShownMember,
   command: () => readonly string[],
   kindNodes?: readonly string[],
+  hosts: readonly string[] = [],
 ): WantedPod[] {
   if (kindNodes !== undefined && member.kind === 'node') return [];
   // An add-on that runs in ordinary pods needs no pod to represent it.
   const addonPods =
     member.kind === 'node' ? command().find((word) => word.startsWith('--addon-pods=')) : undefined;
   const parts = (PARTS[member.kind] ?? []).filter(({ component }) => addonPods?.includes(component) !== true);
+  const node = member.kind === 'node' ? member.name : hosts[member.index - 1];
   return parts.map(({ component, labels }) => {
+    const requests =
+      hosts.includes(node ?? '') && KUBEADM_REQUESTS[component === 'dns' ? 'coredns' : component];
     // For a process on a node, show only the component's name as the command, because the node chooses the flags itself.
     const words = member.kind === 'node' ? [component] : command();
     // Upstream binaries are started by absolute path, so they get no `kubelab` prefix.
@@ -96,23 +112,31 @@ export function podsOfMember(
       member,
       pod: {
         metadata: {
-          name: podNameOf(component, member, kindNodes),
+          name: podNameOf(component, member, hosts.length > 0 ? hosts : kindNodes),
           namespace: 'kube-system',
           labels,
           annotations: {
-            'kubernetes.io/config.mirror': member.name,
+            // Backup tools expect the node to have a pod folder of this name.
+            'kubernetes.io/config.mirror': node ?? member.name,
             'kubelab.dev/member': member.name,
             'kubelab.dev/log': `kubelab logs ${member.name}`,
           },
         },
         spec: {
           schedulerName: MEMBERS_SCHEDULER,
-          nodeName: member.kind === 'node' ? member.name : CONTROL_PLANE,
+          nodeName: node ?? CONTROL_PLANE,
           priorityClassName: member.kind === 'node' ? 'system-node-critical' : 'system-cluster-critical',
           tolerations: [{ operator: 'Exists', effect: 'NoExecute' }],
           hostNetwork: true,
           automountServiceAccountToken: false,
-          containers: [{ name: component, image: 'kubelab', command: [...start, ...words] }],
+          containers: [
+            {
+              name: component,
+              image: 'kubelab',
+              command: [...start, ...words],
+              ...(requests && { resources: { requests } }),
+            },
+          ],
         },
       },
     };

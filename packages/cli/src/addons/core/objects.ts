@@ -27,6 +27,7 @@ import {
   membersOf,
   runsInPods,
 } from '@kubelab/lab/plan';
+import { kubeadmRoles } from './kubeadm-roles.ts';
 import {
   BOOTSTRAPPED,
   coredns,
@@ -68,6 +69,7 @@ export function addonObjects(plan: LabPlan): AddonObject[] {
     ),
     configMap('kubeadm-config', { ClusterConfiguration: clusterConfiguration(plan) }),
     configMap('kubelet-config', { kubelet: kubeletConfiguration(plan) }),
+    ...(describeLab(plan).hasKubeadmConventions ? kubeadmRoles() : []),
     ...(hasKindObjects(plan) ? [standardClass()] : []),
   ];
 }

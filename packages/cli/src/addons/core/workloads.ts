@@ -11,7 +11,8 @@ import {
   type PodSpec,
   type Probe,
 } from '@kubelab/api';
-import { CONTROL_PLANE, corednsDeployment, daemonSet, PROXY_LABELS } from './kubeadm-workloads.ts';
+import { KUBEADM_REQUESTS } from '@kubelab/lab/plan';
+import { corednsDeployment, daemonSet, PROXY_LABELS, CONTROL_PLANE } from './kubeadm-workloads.ts';
 
 /**
  * In kind, CoreDNS runs on a control-plane node because it starts before the workers join, so tests written for kind expect DNS to survive
@@ -24,6 +25,8 @@ export const ON_CONTROL_PLANE: PodSpec['affinity'] = {
     ],
   },
 };
+
+const REQUESTS: typeof KUBEADM_REQUESTS = { ...KUBEADM_REQUESTS, kindnet: { cpu: '100m', memory: '50Mi' } };
 
 export function builtInCoredns(hasPodNetwork: boolean): NewObject<Deployment> {
   const spec = podSpec('coredns', 'coredns', { scheme: 'HTTPS', port: 9153, path: '/readyz' });
@@ -73,6 +76,7 @@ export function podSpec(name: string, container: string, httpGet: Probe['httpGet
         // `command` and `args` must exist, because scripts append flags to them with JSON patches.
         command: [name],
         args: ['--v=0'],
+        ...(name in REQUESTS && { resources: { requests: REQUESTS[name] } }),
         // The timeout is long, so that a busy node does not lose its DNS endpoint. The probe still fails at once if the port is closed.
         readinessProbe: { httpGet, periodSeconds: 1, timeoutSeconds: 10, failureThreshold: 1 },
       },

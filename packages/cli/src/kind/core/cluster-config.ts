@@ -12,6 +12,7 @@ import {
 import { Fields } from '../../core/fields.ts';
 import { CONTROL_PLANE } from '../../core/node-settings.ts';
 import { cannotSkip } from './config.ts';
+import { ACCOUNT_KEY } from './kubeadm/cluster.ts';
 import { DEFAULT_CLUSTER, labNameOf, nodeNamesOf, requireClusterName } from './names.ts';
 import { OUTSIDE_NODES } from './nodes.ts';
 
@@ -65,13 +66,14 @@ export function clusterConfig(
   const config: LabConfig = {
     ...file,
     // As with kind, each control-plane node has one etcd member.
-    ...(hasPods && { controlPlane: 'pods', etcd: file.apiservers }),
+    ...(hasPods && { controlPlane: 'pods', etcd: file.apiservers, componentMounts: undefined }),
     name: labNameOf(cluster),
     driver,
     init: initOf(env, driver),
     light: driver === 'hollow',
     // Use Kubernetes' default timings, because tests written for kind do not expect pods to be evicted from a busy node within seconds.
     timings: 'kubernetes',
+    conventions: 'kubeadm',
     kindAddons: workloadsOf(file),
     addons: extrasOf(env),
     nodes: nodes.map((node, index) => ({
@@ -122,7 +124,12 @@ function hasControlPlanePods(
     throw new Error(
       `${PODS_VARIABLE}=pods needs nodes that run containers, but ${DRIVER_VARIABLE} is ${driver}`,
     );
-  if (file.componentMounts !== undefined)
+  // Static pods read a mounted service account key from their node.
+  const paths = Object.values(file.extraArgs ?? {}).flatMap((args) => Object.values(args));
+  if (
+    file.componentMounts !== undefined &&
+    paths.some((path) => path.startsWith('/') && path !== ACCOUNT_KEY)
+  )
     throw new Error(`${PODS_VARIABLE}=pods does not support extraArgs that refer to files`);
   return true;
 }

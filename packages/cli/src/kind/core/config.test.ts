@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, mkdtempDisposable, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { suite, test } from 'node:test';
 import { describeDriver, mountAt, withArgs } from '@kubelab/lab/plan';
 import { configOfText } from '../../up/config-file.ts';
@@ -41,7 +41,7 @@ suite('kubeadm patches', () => {
     );
   });
 
-  test('a mounted service account key reaches every component if a flag names it, and else causes a notice', async () => {
+  test('a mounted service account key reaches every component', async () => {
     const [key, pub] = ['/etc/kubernetes/pki/sa.key', '/etc/kubernetes/pki/sa.pub'];
     const mounting = (paths: readonly string[], args: string) =>
       read({
@@ -62,9 +62,19 @@ suite('kubeadm patches', () => {
       assert.deepEqual(notices, []);
     }
 
-    const unnamed = await mounting([key, pub], '{}');
-    assert.equal(unnamed.extraArgs, undefined);
-    assert.match(unnamed.notices.join(), /sa\.key is only used if/);
+    const shared = {
+      apiserver: { 'service-account-key-file': key, 'service-account-signing-key-file': key },
+      'controller-manager': { 'service-account-private-key-file': key },
+    };
+    assert.deepEqual((await mounting([key, pub], '{}')).extraArgs, shared);
+
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'kubelab-test-'));
+    const inFolder = () =>
+      read({ nodes: [{ extraMounts: [{ hostPath: folder.path, containerPath: dirname(key) }] }] });
+    assert.equal((await inFolder()).extraArgs, undefined);
+    await writeFile(join(folder.path, 'sa.key'), '');
+    assert.deepEqual((await inFolder()).extraArgs, shared);
+
     const unmounted = await mounting([], `{service-account-signing-key-file: ${key}}`);
     assert.deepEqual(Object.keys(unmounted.extraArgs ?? {}), ['apiserver']);
   });

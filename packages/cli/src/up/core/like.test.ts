@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { extendPlan, hostedBy, type LabPlan, marksOf, membersOf, planLab } from '@kubelab/lab/plan';
+import {
+  extendPlan,
+  hostedBy,
+  type LabPlan,
+  marksOf,
+  marksPatch,
+  membersOf,
+  planLab,
+} from '@kubelab/lab/plan';
 import { testAllocator } from '@kubelab/lab/testing';
 import type { UpFlags } from '../flags.ts';
 import { requestOf } from '../request.ts';
@@ -49,6 +57,23 @@ test('with kubeadm, the tainted node controlplane runs the control plane, and --
     nodesOf(plan).map((node) => marksOf(plan, node).taints),
     [[`${ROLE}:NoSchedule`], undefined, undefined],
   );
+});
+
+test('workers have no role, except in an ordinary lab and in one that an earlier version created', () => {
+  const labelsOf = (plan: LabPlan) =>
+    nodesOf(plan).map((node) => {
+      const patch = marksPatch({ metadata: { name: node.name }, spec: {} }, marksOf(plan, node));
+      const { labels } = (patch as { metadata: { labels: object } }).metadata;
+      return Object.keys(labels).map((label) => label.split('/')[1]);
+    });
+  const plan = up({ like: 'kubeadm' });
+  assert.deepEqual(labelsOf(plan), [['exclude-from-external-load-balancers', 'control-plane'], []]);
+  assert.deepEqual(labelsOf(up({ like: 'minikube', nodes: 2 }))[1], ['name', 'primary']);
+  assert.deepEqual(labelsOf(up({ nodes: 1 })), [['worker']]);
+
+  const { conventions: _, ...released } = plan;
+  const grown = up({ like: 'kubeadm', nodes: 2 }, {}, released);
+  assert.deepEqual(labelsOf(grown), [['control-plane'], ['worker'], ['worker']]);
 });
 
 test('a single node can run the control plane', () => {

@@ -51,7 +51,8 @@ const CONFIGS = {
 export function likeConfig(like: string, profile = 'minikube'): LabConfig {
   if (!isNodeName(profile) || !isNodeName(`${profile}-m02`))
     throw new UsageError(`invalid profile name "${profile}"`, 'use a name that is valid for a node');
-  return { ...CONFIGS[oneOf('like', like, LIKE_NAMES)](profile), notices: [] };
+  // minikube and Docker Desktop create their clusters with kubeadm too.
+  return { ...CONFIGS[oneOf('like', like, LIKE_NAMES)](profile), conventions: 'kubeadm', notices: [] };
 }
 
 /**

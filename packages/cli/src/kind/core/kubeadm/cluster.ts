@@ -1,6 +1,6 @@
 /** Translates a ClusterConfiguration. Pure. */
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
-import { isWithin, KUBEADM_PKI, mountAt, type NodeMount, PARTS, type Part } from '@kubelab/lab/plan';
+import { KUBEADM_PKI, mountAt, type NodeMount, PARTS, type Part } from '@kubelab/lab/plan';
 import { componentFlag } from './component-flags.ts';
 import {
   always,
@@ -33,7 +33,11 @@ export function extraNames(given: readonly string[], fail: (why: string) => neve
 }
 
 /** Translates a ClusterConfiguration into lab settings. `extraMounts` are the mounts of the first control plane node. */
-export function clusterSettings(comparison: Comparison, extraMounts: readonly NodeMount[]) {
+export function clusterSettings(
+  comparison: Comparison,
+  extraMounts: readonly NodeMount[],
+  hasAccountKey = false,
+) {
   const network: Record<string, string> = {};
   const skippedPhases: string[] = [];
   const certSans: string[] = [];
@@ -68,7 +72,10 @@ export function clusterSettings(comparison: Comparison, extraMounts: readonly No
     };
   }
   translate('ClusterConfiguration', comparison, rules);
-  shareAccountKey(parts, extraMounts, comparison.tell);
+  const paths = parts.flatMap(({ flags }) => flags.flatMap(({ value }) => value.split(',')));
+  const isNamed = paths.includes(ACCOUNT_KEY) || paths.includes(`${KUBEADM_PKI}/sa.pub`);
+  if ((isNamed && mountAt(extraMounts, ACCOUNT_KEY)) || hasAccountKey)
+    shareAccountKey(parts, comparison.tell);
 
   return {
     network,
@@ -78,35 +85,18 @@ export function clusterSettings(comparison: Comparison, extraMounts: readonly No
   };
 }
 
-const ACCOUNT_KEY = `${KUBEADM_PKI}/sa.key`;
+export const ACCOUNT_KEY = `${KUBEADM_PKI}/sa.key`;
 const ACCOUNT_KEY_FLAGS = [
   ['apiserver', 'service-account-key-file'],
   ['apiserver', 'service-account-signing-key-file'],
   ['controller-manager', 'service-account-private-key-file'],
 ] as const;
 
-/**
- * kubeadm keeps a mounted service account key, and gives it to every component. A mounted folder may lack the
- * key, so it is only used if a flag names it or its public half. Adds the flags that are then missing.
- */
+/** kubeadm keeps a mounted service account key, and gives it to every component. Adds the flags that are missing. */
 function shareAccountKey(
   parts: readonly { readonly part: Part; readonly flags: ComponentFlag[] }[],
-  extraMounts: readonly NodeMount[],
   tell: Tell,
 ): void {
-  if (mountAt(extraMounts, ACCOUNT_KEY) === undefined) return;
-
-  const paths = parts.flatMap(({ flags }) => flags.flatMap(({ value }) => value.split(',')));
-  if (!paths.includes(ACCOUNT_KEY) && !paths.includes(`${KUBEADM_PKI}/sa.pub`)) {
-    if (
-      extraMounts.some(
-        ({ containerPath }) => isWithin(containerPath, KUBEADM_PKI) && isWithin(ACCOUNT_KEY, containerPath),
-      )
-    )
-      tell(`${ACCOUNT_KEY} is only used if the API server's service-account-signing-key-file names it`);
-    return;
-  }
-
   for (const [part, key] of ACCOUNT_KEY_FLAGS) {
     const { flags = [] } = parts.find((each) => each.part === part) ?? {};
     const setting = new Setting(

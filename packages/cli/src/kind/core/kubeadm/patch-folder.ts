@@ -21,8 +21,8 @@ const FILE_NAME =
 
 const ADDS_FLAG = /^\/spec\/containers\/0\/(command|args)\/-$/;
 /**
- * Matches the static pod fields on which a patch has no effect. The name fields only identify the patch's target. Resource requests do not
- * matter, because the control plane does not count against a node's resources.
+ * Matches the static pod fields on which a patch has no effect. The name fields only identify the patch's target. Resource requests
+ * stay those of kubeadm.
  */
 const WITHOUT_EFFECT =
   /^\/(apiVersion|kind|metadata\/name(space)?|spec\/containers\/\d+\/(name|resources\/requests(\/.*)?))$/;

@@ -2,9 +2,10 @@
  * Pure functions that translate the kubeadm patches in a kind configuration file to lab settings. They generate the same kubeadm documents
  * as kind, apply the patches in the same order as kind, and translate what the patches changed.
  */
+import { posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { NodeMount } from '@kubelab/lab/plan';
-import { clusterSettings } from './cluster.ts';
+import { mountAt, type NodeMount } from '@kubelab/lab/plan';
+import { ACCOUNT_KEY, clusterSettings } from './cluster.ts';
 import {
   DOCUMENT_KINDS,
   type DocumentInput,
@@ -35,6 +36,14 @@ export interface KubeadmInput extends Omit<DocumentInput, 'version'>, FolderRead
   readonly first: PatchedNode;
 }
 
+/** Reports whether the node gets a service account key from the host, alone or in a folder. */
+function hasAccountKey(extraMounts: readonly NodeMount[], { readFolder }: FolderReader): boolean {
+  const file = mountAt(extraMounts, ACCOUNT_KEY)?.hostPath;
+  if (file === undefined) return false;
+  if (extraMounts.some(({ containerPath }) => posix.resolve(containerPath) === ACCOUNT_KEY)) return true;
+  return 'sa.key' in readFolder(posix.dirname(file), /^sa\.key$/);
+}
+
 /** Returns the settings of the cluster and of kube-proxy, and one registration for each node, in the same order as the nodes. */
 export function kubeadmSettings(input: KubeadmInput, tell: Tell) {
   const { nodes, first } = input;
@@ -52,7 +61,7 @@ export function kubeadmSettings(input: KubeadmInput, tell: Tell) {
     return { ...uploaded, patched: applyPatches(ofFirst, patches, tell) };
   };
   const onFirst = withFolder(first, ofFirst.InitConfiguration);
-  const cluster = clusterSettings(onFirst, first.mounts ?? []);
+  const cluster = clusterSettings(onFirst, first.mounts ?? [], hasAccountKey(first.mounts ?? [], input));
   const firstArgs = kubeletConfigArgs(onFirst);
   const registrations = nodes.map((node) => {
     const patched = node === first ? ofFirst : applyPatches(shared, node.patches, tell);
