@@ -9,6 +9,7 @@ import { MINIKUBE } from '../packages/cli/src/minikube/core/commands.ts';
 import type { Tool } from '../packages/cli/src/stand-in/core/command-line.ts';
 import { flagText } from '../packages/cli/src/up/compatibility.ts';
 import { CAUSES, SEVERITIES } from '../packages/inspect/src/core/why/causes.ts';
+import { DIFFERENCES } from '../tests/presets/compare.ts';
 import { read } from './excerpts.ts';
 import { flagReference } from './flag-reference.ts';
 import { metricReference } from './metric-reference.ts';
@@ -124,6 +125,10 @@ const TABLES: Readonly<Record<string, () => Rows | string>> = {
   'kind-decisions': () => decisions(KIND),
   metrics: metricReference,
   'minikube-decisions': () => decisions(MINIKUBE),
+  'preset-differences': () => [
+    ['Lab', 'Difference', 'Reason'],
+    ...DIFFERENCES.map((each) => [each.in.join(', '), each.what, each.why]),
+  ],
   'why-causes': () => [
     ['Cause', 'Meaning', 'In a scan'],
     ...Object.entries(CAUSES).map(([name, { meaning, severity, noteFor }]) => [
