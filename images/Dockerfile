@@ -49,13 +49,12 @@ COPY --from=dependencies /kubelab ./
 COPY --from=context /kubelab/LICENSE /kubelab/NOTICE ./
 COPY --from=context /kubelab/proto ./proto
 COPY --from=context /kubelab/packages ./packages
-COPY --from=context /kubelab/images/warm.ts /kubelab/images/member.sh ./images/
+COPY --from=context /kubelab/images/warm.sh /kubelab/images/member.sh ./images/
 COPY --from=compiled /kubelab/packages/dashboard/dist ./packages/dashboard/dist
 COPY --from=compiled /kubelab/.cache/members/image ./.cache/members/current
-# Caches the compiled TypeScript sources in the image, so that components do not compile them at every start.
+# Node's cache of compiled code, for the libraries that are not bundled.
 ENV NODE_COMPILE_CACHE=/kubelab/.cache
 # One malloc arena for all threads saves memory, because glibc holds on to freed memory in each arena.
 ENV MALLOC_ARENA_MAX=1
-# The API server needs its own cache, because one of its V8 flags makes Node.js ignore the common one.
-RUN node images/warm.ts && sh /kubelab/images/member.sh apiserver --help >/dev/null
+RUN sh /kubelab/images/warm.sh
 ENTRYPOINT ["sh", "/kubelab/images/member.sh"]

@@ -13,18 +13,19 @@ import { stagePackage } from './stage-package.ts';
  * copied into the image. The package ships this script as `dist/build-image.js`, which takes the image name as its argument.
  */
 const ROOT = resolve(import.meta.dirname, '..');
-const [image = 'kubelab:latest'] = process.argv.slice(2);
 
-const context = await mkdtemp(join(tmpdir(), 'kubelab-image-'));
-try {
-  await stagePackage(ROOT, context);
-  await cp(join(ROOT, 'images/Dockerfile.package'), join(context, 'Dockerfile'));
-  await writeFile(join(context, 'authorities.pem'), privateAuthorities().join(''));
-  const base = process.env['NODE_BASE'] || (await baseImage((line) => process.stdout.write(`${line}\n`)));
-  if (!(await buildImage(context, { dockerfile: 'Dockerfile', image, base }))) process.exitCode = 1;
-} catch (error) {
-  process.stderr.write(`${errorMessage(error)}\n`);
-  process.exitCode = 1;
-} finally {
-  await removeTree(context);
+export async function main([image = 'kubelab:latest']: readonly string[]): Promise<void> {
+  const context = await mkdtemp(join(tmpdir(), 'kubelab-image-'));
+  try {
+    await stagePackage(ROOT, context);
+    await cp(join(ROOT, 'images/Dockerfile.package'), join(context, 'Dockerfile'));
+    await writeFile(join(context, 'authorities.pem'), privateAuthorities().join(''));
+    const base = process.env['NODE_BASE'] || (await baseImage((line) => process.stdout.write(`${line}\n`)));
+    if (!(await buildImage(context, { dockerfile: 'Dockerfile', image, base }))) process.exitCode = 1;
+  } catch (error) {
+    process.stderr.write(`${errorMessage(error)}\n`);
+    process.exitCode = 1;
+  } finally {
+    await removeTree(context);
+  }
 }

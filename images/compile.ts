@@ -28,7 +28,9 @@ async function stageBundles(): Promise<boolean> {
   // Do not replace the staged bundles if they are up to date, because another build may be reading them.
   if ((await stagedName()) === name) return true;
   await removeTree(IMAGE_BUNDLES);
-  await cp(join(BUNDLES, name), IMAGE_BUNDLES, { recursive: true });
+  // The image gets its own cache of compiled code, because the cache only fits one build of Node.js.
+  const filter = (path: string) => !path.startsWith(join(BUNDLES, name, 'code-'));
+  await cp(join(BUNDLES, name), IMAGE_BUNDLES, { recursive: true, filter });
   await writeFile(join(IMAGE_BUNDLES, 'name'), name);
   return true;
 }

@@ -9,8 +9,8 @@ case $1 in
   etcd-lite) heap='--max-semi-space-size=2 --single-threaded-gc --no-concurrent-recompilation' ;;
   *) heap=--max-semi-space-size=1 ;;
 esac
-if [ -f "$root/.cache/members/current/$1.js" ]; then
-  main=$root/.cache/members/current/$1.js; shift
+if [ -f "$root/.cache/members/current/$1.js" ]; then main=$root/.cache/members/current/$1.js; shift
+elif [ -f "$root/dist/$1.js" ]; then main=$root/dist/$1.js; shift
 elif [ -f "$root/dist/kubelab.js" ]; then main=$root/dist/kubelab.js
 else main=$root/packages/cli/src/main.ts
 fi

@@ -6,7 +6,7 @@ import lock from '../../package-lock.json' with { type: 'json' };
 import { elementsOf } from '../../packages/learn/src/core/markdown.ts';
 import { lessonFolders, readLesson } from '../../packages/learn/src/lesson.ts';
 import { PACKED_SOURCES, readPageText } from '../../packages/learn/src/page-text.ts';
-import { bundle } from './bundle.ts';
+import { bundle, bundleLibrary } from './bundle.ts';
 
 /**
  * Builds the files of the published package that are not in the repository. `npm pack` runs this, and so does npm for an install from a git
@@ -15,9 +15,16 @@ import { bundle } from './bundle.ts';
 const ROOT = resolve(import.meta.dirname, '../..');
 
 // Bundle to JavaScript, because Node does not strip types from files under `node_modules`.
-await bundle(join(ROOT, 'dist'), { command: 'kubelab', siblings: '.', withPackages: false });
+await bundle(join(ROOT, 'dist'), {
+  command: 'kubelab',
+  siblings: '.',
+  withPackages: false,
+  // An installed package is often read-only. The launcher sets this variable to the user's cache folder.
+  cacheFolder: 'process.env.NODE_COMPILE_CACHE',
+});
+await bundleLibrary(join(ROOT, 'dist/index.mjs'));
 // The file only contains types, so it can be used as a declaration file without changes.
-await copyFile(join(ROOT, 'packages/cli/src/library/types.ts'), join(ROOT, 'dist/index.d.ts'));
+await copyFile(join(ROOT, 'packages/cli/src/library/types.ts'), join(ROOT, 'dist/index.d.mts'));
 // The installed launcher downloads the same Node.js builds that a checkout installs.
 await copyFile(join(import.meta.dirname, 'find-node.cjs'), join(ROOT, 'dist/find-node.cjs'));
 const nodePackages = lock.packages['scripts/node-builds'].optionalDependencies;

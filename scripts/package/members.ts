@@ -1,5 +1,6 @@
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { sourcesHash } from '../../packages/lab/src/drivers/bundle-members.ts';
 import { BUNDLES } from '../../packages/lab/src/main-file.ts';
 import { bundle } from './bundle.ts';
@@ -11,7 +12,14 @@ const [name = sourcesHash()] = process.argv.slice(2);
 await mkdir(BUNDLES, { recursive: true });
 const target = join(BUNDLES, name);
 const own = `${target}.${process.pid}`;
-await bundle(own, { command: './kubelab', siblings: '../current', withPackages: true });
+await bundle(own, {
+  command: './kubelab',
+  siblings: '../current',
+  withPackages: true,
+  cacheFolder: '__dirname',
+});
+// A `netns` node reads the cache in this folder, but cannot write to it.
+await import(pathToFileURL(join(own, 'precompile.js')).href);
 // The bundle's name is a hash of the sources, so fail if they changed during bundling.
 if (sourcesHash() !== name) {
   await rm(own, { recursive: true });

@@ -26,8 +26,6 @@ export const TREESHAKE: TreeshakingOptions = {
 export const FEWER_FILES: OutputOptions = {
   codeSplitting: {
     groups: [
-      // The library imports this file, so it must stay apart from code that needs a recent Node.js.
-      { name: 'remove-tree', test: /\/component-base\/src\/remove-tree\.ts$/ },
       {
         name: 'base',
         test: /\/component-base\/src\/(member|health|metrics|once-per|path-exists|read-at-most|tcp|text)\.ts$/,
@@ -62,26 +60,4 @@ export const tablesAsFiles: Plugin = {
       export default JSON.parse(readFileSync(new URL(import.meta.ROLLUP_FILE_URL_${file}), 'utf8'));`;
     return { code, moduleType: 'js' };
   },
-};
-
-/**
- * Loads built-in modules with `getBuiltinModule`. An `import` would read all of a module's exports, and some of those make Node.js load
- * further modules.
- */
-export const builtinsOnDemand: Plugin = {
-  name: 'builtins-on-demand',
-  // Skip the library and the files that it shares with the CLI. They run in the user's Node.js, which may be
-  // too old to have `getBuiltinModule`.
-  renderChunk: (code, { fileName, moduleIds }) =>
-    fileName === 'index.js' || moduleIds.some((id) => /\/src\/(user-folders|remove-tree)\.ts$/.test(id))
-      ? null
-      : code.replaceAll(
-          /^import (?:([\w$]+),? )?(?:(\{[^}]*\}) )?from ("node:[\w/]+");$/gm,
-          (_, whole: string | undefined, names: string | undefined, id: string) =>
-            [whole, names?.replaceAll(' as ', ': ')]
-              .flatMap((target) =>
-                target === undefined ? [] : `const ${target} = process.getBuiltinModule(${id});`,
-              )
-              .join('\n'),
-        ),
 };

@@ -1,4 +1,4 @@
-import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
+import { errorMessage, nearest, UsageError, withSourceLines } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { COMPONENTS, runComponentHere } from '@kubelab/lab/self';
 import { COMMON } from './command.ts';
@@ -37,7 +37,7 @@ export async function main(argv: readonly string[]): Promise<number> {
     const hint = advice === undefined ? '' : `\nHint: ${advice}`;
     process.stderr.write(asCalled(`Error: ${errorMessage(error)}${hint}\n`));
     if (process.env.KUBELAB_DEBUG !== undefined && error instanceof Error)
-      process.stderr.write(`${error.stack}\n`);
+      process.stderr.write(`${withSourceLines(error.stack)}\n`);
     return error instanceof UsageError ? 2 : 1;
   }
 }

@@ -8,7 +8,7 @@ import { type FlagSpecs, UsageError } from './flags.ts';
 import { inGoWording } from './go-wording.ts';
 import { messageWithCause } from './log.ts';
 import { type ComponentOptions, prepareMember } from './member.ts';
-import { freeCompilationsEarly, isTuned } from './tuning.ts';
+import { freeCompilationsEarly, isTuned, optimizeLater, trimWhenIdle } from './tuning.ts';
 
 const STOP_TIMEOUT_MS = 30_000;
 
@@ -40,6 +40,10 @@ export async function runComponent<const S extends FlagSpecs>(
   process.on('SIGINT', stop);
   nameProcess(env['KUBELAB_PROCESS_NAME'] ?? member.name);
   followCutFile(env['KUBELAB_CUT_FILE'], log);
+  if (isTuned) {
+    optimizeLater();
+    trimWhenIdle();
+  }
   try {
     await member.start({ ...prepared.context, stop, hasOwnProcess: true });
     // Let the imports that `start` has begun finish first, such as that of a client's transport.

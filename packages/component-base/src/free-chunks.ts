@@ -1,10 +1,6 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { collectGarbage } from './collect-garbage.ts';
 
 const COLLECT_AFTER_BYTES = 4 << 20;
-
-/** V8's flags apply to the whole process, so its `gc` function is only requested once. */
-let collect: ((options: { type: 'minor' }) => void) | undefined;
 
 /**
  * A step for `pipeline` that keeps a process small while it streams hundreds of megabytes. The chunks are outside
@@ -18,8 +14,6 @@ export async function* freeChunks(chunks: AsyncIterable<Buffer>): AsyncGenerator
     if (bytes < COLLECT_AFTER_BYTES) continue;
 
     bytes = 0;
-    if (collect === undefined) setFlagsFromString('--expose-gc');
-    collect ??= runInNewContext('gc') as NonNullable<typeof collect>;
-    collect({ type: 'minor' });
+    collectGarbage({ type: 'minor' });
   }
 }

@@ -58,4 +58,6 @@ export { quietWorkers, stepBack } from './priorities.ts';
 export * from './tcp.ts';
 export { Traffic } from './traffic.ts';
 export { isTuned, keepHeapSmall } from './tuning.ts';
+export { withSourceLines } from './source-lines.ts';
+export { setV8Flag } from './v8-flags.ts';
 export { KUBERNETES_MINOR, KUBERNETES_VERSION } from './version.ts';

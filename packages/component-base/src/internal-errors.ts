@@ -6,6 +6,7 @@ import { appendFileSync } from 'node:fs';
 import { isInternalError, SharedStateError } from './assert.ts';
 import { attempt, errorMessage } from './errors.ts';
 import type { LogFields, Logger } from './log.ts';
+import { withSourceLines } from './source-lines.ts';
 
 /** The message of the log line for each internal error. */
 export const INTERNAL_ERROR = 'internal error';
@@ -27,7 +28,10 @@ export function reportInternalError(log: Logger, during: string, err: unknown, f
   count++;
   log.error(INTERNAL_ERROR, { during, ...fields, err });
   const file = process.env['KUBELAB_INTERNAL_ERRORS_FILE'];
-  const line = JSON.stringify({ during, err: err instanceof Error ? err.stack : String(err) });
+  const line = JSON.stringify({
+    during,
+    err: err instanceof Error ? withSourceLines(err.stack) : String(err),
+  });
   // The error is already in the log, and reporting it must not throw.
   if (file !== undefined) attempt(() => appendFileSync(file, `${line}\n`));
 }

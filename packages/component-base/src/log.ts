@@ -2,6 +2,7 @@ import { mkdirSync, openSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { inGoWording } from './go-wording.ts';
 import { isInternalError } from './assert.ts';
+import { withSourceLines } from './source-lines.ts';
 
 /** Writes one JSON object per line to stderr: `{ts, level, component, msg, …}`. Messages are constants, and data goes into fields. */
 export interface Logger {
@@ -91,7 +92,7 @@ function fieldsOf(error: Error): LogFields {
   return {
     type: error.constructor.name,
     message: inGoWording(message),
-    stack,
+    stack: withSourceLines(stack),
     aggregateErrors,
     cause,
     ...Object.fromEntries(Object.entries(error)),

@@ -1,4 +1,6 @@
-import { setFlagsFromString } from 'node:v8';
+import { loadavg, availableParallelism } from 'node:os';
+import { collectGarbage } from './collect-garbage.ts';
+import { setV8Flag } from './v8-flags.ts';
 
 /**
  * False if `KUBELAB_TUNING=off` is set. The process then disables optional speed and memory optimizations (`etcd-lite/src/tuning/`,
@@ -13,7 +15,7 @@ export const isTuned = process.env['KUBELAB_TUNING'] !== 'off';
  * otherwise keep.
  */
 export function freeCompilationsEarly(): void {
-  setFlagsFromString('--no-maglev-destroy-on-background');
+  setV8Flag('--no-maglev-destroy-on-background', '--maglev-destroy-on-background');
 }
 
 /**
@@ -24,5 +26,46 @@ export function freeCompilationsEarly(): void {
 export function keepHeapSmall(): void {
   const flag = '--heap-growing-percent=';
   // Do not override the flag if it is already set, because a large lab starts its control plane with a larger value.
-  if (!process.execArgv.some((word) => word.startsWith(flag))) setFlagsFromString(`${flag}33`);
+  if (!process.execArgv.some((word) => word.startsWith(flag))) setV8Flag(`${flag}33`, `${flag}0`);
+}
+
+const STARTUP_MS = 10_000;
+
+/**
+ * Raises the number of calls after which V8 optimizes a function, for the first seconds of the process. Most
+ * code that a start runs often is not needed again, so optimizing it would waste time and memory.
+ */
+export function optimizeLater(): void {
+  const counts = [
+    ['--invocation-count-for-maglev=', 3000, 400],
+    ['--invocation-count-for-turbofan=', 20_000, 3000],
+  ] as const;
+
+  for (const [flag, raised, usual] of counts) {
+    setV8Flag(`${flag}${raised}`, `${flag}${usual}`);
+    setTimeout(() => setV8Flag(`${flag}${usual}`, `${flag}${usual}`), STARTUP_MS).unref();
+  }
+}
+
+const TRIM = { intervalMs: 15_000, growth: 1.1, busyShareMax: 0.1, heapBytesMax: 100 << 20 };
+
+/**
+ * Returns unused memory to the system after the start, and again whenever the process has grown. V8 would
+ * keep it, because an idle process allocates too little to cause a full collection. The collection pauses the
+ * process for up to a tenth of a second, so it waits until both the process and the machine are quiet.
+ */
+export function trimWhenIdle(): void {
+  let trimmedBytes = 0;
+  let last = performance.eventLoopUtilization();
+
+  setInterval(() => {
+    const { utilization } = performance.eventLoopUtilization(last);
+    last = performance.eventLoopUtilization();
+    const { rss, heapUsed } = process.memoryUsage();
+    const isQuiet = utilization < TRIM.busyShareMax && (loadavg()[0] ?? 0) < 4 * availableParallelism();
+    if (!isQuiet || rss < trimmedBytes * TRIM.growth || heapUsed > TRIM.heapBytesMax) return;
+
+    collectGarbage({ type: 'major', flavor: 'last-resort' });
+    trimmedBytes = process.memoryUsage.rss();
+  }, TRIM.intervalMs).unref();
 }

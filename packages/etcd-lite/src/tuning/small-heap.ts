@@ -1,4 +1,4 @@
-import { setFlagsFromString } from 'node:v8';
+import { setV8Flag } from '@kubelab/component-base';
 
 /**
  * Keeps V8's young generation at its initial size instead of letting it grow.
@@ -9,5 +9,5 @@ import { setFlagsFromString } from 'node:v8';
  * To turn this off, set `KUBELAB_TUNING=off`.
  */
 export function keepHeapSmall(): void {
-  setFlagsFromString('--semi-space-growth-factor=1');
+  setV8Flag('--semi-space-growth-factor=1', '--semi-space-growth-factor=2');
 }
