@@ -22,6 +22,9 @@ import { waitForStore } from './store/wait-for-store.ts';
 
 export { servingFiles } from './serving-tls.ts';
 
+/** If etcd accepts no writes, the bootstrap does not finish. After this time, components may still read. */
+const BOOTSTRAP_WAIT_MS = 3000;
+
 export const apiserver: ComponentOptions<typeof FLAGS> = {
   name: 'apiserver',
   summary: 'Serves the Kubernetes API over REST and gRPC, and stores all objects in etcd.',
@@ -77,7 +80,11 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
     listeners.push(rest);
     port = await rest.listen(address, port);
   }
-  const grpcPort = await grpc.listen(guests === undefined ? firstAddress : '127.0.0.1', flags['grpc-port']);
+  // Components wait for the gRPC port to open, so it opens last, unless the system has to choose its number.
+  let listening: Promise<number> | undefined;
+  const openGrpc = () =>
+    (listening ??= grpc.listen(guests === undefined ? firstAddress : '127.0.0.1', flags['grpc-port']));
+  const grpcPort = flags['grpc-port'] || (await openGrpc());
   // `onStop` callbacks run in reverse order of registration. So `/readyz` fails first, then watches end, and then the listeners close.
   onStop(() => server.objects.cache.closeWatchers());
   onStop(() => server.beginStop());
@@ -89,7 +96,12 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
 
   // 3. Load the cache, and then create the objects that every cluster has.
   await server.load();
-  await server.bootstrap(() => guests?.start(`grpcs://127.0.0.1:${grpcPort}`));
+  const bootstrap = server.bootstrap(async () => {
+    await openGrpc();
+    await guests?.start(`grpcs://127.0.0.1:${grpcPort}`);
+  });
+  await Promise.race([bootstrap, clock.sleep(BOOTSTRAP_WAIT_MS, signal)]);
+  await Promise.all([openGrpc(), bootstrap]);
   // The certificate may have been replaced after it was read, but before its file was watched.
   if (attempt(() => readTls(flags).cert) !== tls.cert) reloadTls();
 }

@@ -19,7 +19,10 @@ export async function connectFromNode(
 ) {
   log.info(CONNECTING);
   const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent });
-  const client = createClient({ ...config, spreads: true }, { clock, log, random, metrics });
+  const client = createClient(
+    { ...config, spreads: true, awaitsServer: true },
+    { clock, log, random, metrics },
+  );
   onStop(() => client.close({ isFinal: true }));
   return { client, createInformers: () => createInformerFactory(client, { clock, log, random }) };
 }

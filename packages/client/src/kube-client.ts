@@ -14,6 +14,7 @@ import type { KubeVerb } from '@kubelab/rpc/kube-api';
 import { tokenBucket } from './rate-limit.ts';
 import { listQuery, queryString, resourcePath } from './requests.ts';
 import { Origin } from './trace.ts';
+import { awaitServer } from './transport/await-server.ts';
 import { callServers } from './transport/call.ts';
 import type { GrpcDeps } from './transport/grpc.ts';
 import { MOVED, type Server, Servers } from './transport/servers.ts';
@@ -79,6 +80,7 @@ export function createClientGroup(config: ClientConfig, deps: RuntimeDeps): Clie
     freshCertificate: undefined,
     token: undefined,
     headers: undefined,
+    awaitsServer: undefined,
   };
   return {
     own: clientOn({ servers }, config, deps),
@@ -108,6 +110,7 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
   const reserveToken = config.rateLimit && tokenBucket(config.rateLimit, clock);
   let closing = new AbortController();
   const spreading = new AbortController();
+  let serverStart: Promise<void> | undefined;
   if (config.spreads === true && servers.count > 1)
     void keepSpread(servers, isReady, deps, spreading.signal, closeOthers);
 
@@ -192,6 +195,8 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
     const origin = verb === 'get' || verb === 'list' || UNTRACED.test(path) ? undefined : Origin.current();
     const waitMs = path.startsWith('/apis/coordination.') ? 0 : (reserveToken?.() ?? 0);
     if (waitMs > 0) await clock.sleep(waitMs, closed);
+    if (config.awaitsServer === true && deps.dial === undefined)
+      await (serverStart ??= awaitServer(config.servers, closed));
     runningCalls++;
     try {
       const response = await (origin === undefined ? send() : origin.sign(path, send));

@@ -255,6 +255,8 @@ export interface ClientConfig {
    * Such a client must be closed when it is no longer needed.
    */
   readonly spreads?: boolean | undefined;
+  /** Whether the first calls wait for a gRPC server that is still starting, instead of failing and backing off. */
+  readonly awaitsServer?: boolean | undefined;
   readonly ca?: string | Uint8Array | undefined;
   readonly cert?: string | Uint8Array | undefined;
   readonly key?: string | Uint8Array | undefined;

@@ -60,6 +60,7 @@ async function start(context: Context): Promise<void> {
     rateLimit: rateLimitOf(flags),
     // Controllers must maintain deprecated kinds such as Endpoints, so warnings would fill the log.
     ignoresWarnings: true,
+    awaitsServer: true,
   };
   const clients = createClientGroup(config, runtime);
   const client = clients.own;

@@ -29,7 +29,7 @@ const CIDR_POLL_MS = 50;
 
 /**
  * Starts a node's processes and keeps them running. The kubelet starts first, because it registers the Node and learns the pod CIDR. The
- * container engine then starts with that CIDR, followed by kube-proxy, DNS and the ingress.
+ * container engine then starts with that CIDR. kube-proxy, DNS and the ingress start together with the kubelet.
  */
 export const node: ComponentOptions<typeof nodeFlags> = {
   name: 'node',
@@ -82,21 +82,22 @@ export const node: ComponentOptions<typeof nodeFlags> = {
       });
       return stop();
     }
-    // 2. Start the kubelet, which registers the Node. On the first start, the kubelet also provides the pod CIDR.
+    // 2. Start the process that serves Services, DNS and Ingresses, and the kubelet, which registers the Node.
+    // On the first start, the kubelet also provides the pod CIDR.
     // The kubelet imports images with ctr, which does not read containerd's configuration.
     keep({
       ...kubeletCommand(kubeletFlags, own, cgroups.missing),
       env: snapshotter && { CONTAINERD_SNAPSHOTTER: snapshotter },
     });
+    keep(helpersCommand(flags, own));
     const podCidr = await waitForFile(podCidrFile(flags), clock, signal);
-    // 3. Start the container engine (its bridge uses the pod CIDR), then the process that serves Services, DNS and Ingresses.
+    // 3. Start the container engine, whose bridge uses the pod CIDR.
     const withMachine = async () => withMachineSettings(await readMachineConfig(), engine);
     const cni = () => prepareCni(flags, podCidr, log);
     if (isContainerd)
       keep(await prepareContainerd(flags, await cni(), await withMachine(), { cgroups, snapshotter }));
     else if (flags.runtime === 'crio') keep(await prepareCrio(flags, await cni(), await withMachine()));
     else keep(dockerdCommand(flags, podCidr, engine.env, await podMtu()));
-    keep(helpersCommand(flags, own));
     log.info('node processes started', { nodeIp: own.nodeIp, podCidr });
   },
 };

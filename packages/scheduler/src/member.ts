@@ -62,7 +62,7 @@ async function start(context: Context): Promise<void> {
   const userAgent = 'kube-scheduler/kubelab';
   log.info(CONNECTING);
   const kubeconfig = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent });
-  const client = createClient({ ...kubeconfig, rateLimit: rateLimitOf(flags) }, runtime);
+  const client = createClient({ ...kubeconfig, rateLimit: rateLimitOf(flags), awaitsServer: true }, runtime);
   onStop(() => client.close({ isFinal: true }));
   const closed = new AbortController();
   onStop(() => closed.abort());

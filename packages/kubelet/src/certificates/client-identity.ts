@@ -28,7 +28,7 @@ export async function connectAsNode(context: Context, { certDir, nodeName }: Nod
   const wanted: WantedCertificate = { path, signerName: CLIENT_SIGNER, usage: 'client auth', nodeName };
   const { config, certificate } = await clientIdentity(context, wanted);
   const connect = (to: ClientConfig) =>
-    createClient({ ...to, spreads: true }, { clock, log, random, metrics });
+    createClient({ ...to, spreads: true, awaitsServer: true }, { clock, log, random, metrics });
   const client = renewingClient(connect(config));
   if (flags['rotate-certificates'] && certificate !== undefined) {
     const request = () => requestCertificate(client, wanted, { clock, signal });

@@ -8,6 +8,9 @@ import { writeState } from '../files.ts';
 export class PodCidrFile {
   readonly #path: string | undefined;
   #cidr: string | undefined;
+  readonly #stored = new AbortController();
+  /** Aborted when a new value is stored. On a node's first start, the engine starts then. */
+  readonly stored = this.#stored.signal;
 
   constructor(path: string | undefined) {
     this.#path = path;
@@ -26,6 +29,7 @@ export class PodCidrFile {
       await writeState(this.#path, `${cidr}\n`, 0o644);
     }
     this.#cidr = cidr;
+    this.#stored.abort();
     return true;
   }
 }

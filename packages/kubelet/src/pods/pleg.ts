@@ -7,6 +7,8 @@ import { NO_FEATURES } from '../core/security-modules.ts';
 export interface PlegOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log' | 'metrics'> {
   /** The interval at which all pods are relisted from the runtime, in case an event was lost. */
   readonly relistMs: number;
+  /** Aborted when the runtime is about to start, which resets the backoff. */
+  readonly starting?: AbortSignal | undefined;
   /** Called when the runtime becomes available. `listing` contains all of this node's pods in the runtime. */
   readonly onUp: (version: string, listing: PodListing, features: EngineFeatures) => void;
   readonly onDown: (error: unknown) => void;
@@ -65,8 +67,11 @@ export async function runPleg(options: PlegOptions, signal: AbortSignal): Promis
       wasUp = false;
     }
     round.abort(new Error('the container runtime is down')); // a hung runtime keeps its event stream open
-    await clock.sleep(retryMs, signal).catch(harmless('only an abort interrupts the sleep'));
-    retryMs = Math.min(retryMs * 2, RETRY_MS_MAX);
+
+    const starting = options.starting?.aborted === false ? options.starting : undefined;
+    const interrupted = starting === undefined ? signal : AbortSignal.any([signal, starting]);
+    await clock.sleep(retryMs, interrupted).catch(harmless('only an abort interrupts the sleep'));
+    retryMs = interrupted.aborted ? RETRY_MS_MIN : Math.min(retryMs * 2, RETRY_MS_MAX);
   }
 }
 

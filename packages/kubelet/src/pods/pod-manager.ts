@@ -94,6 +94,7 @@ export class PodManager {
       {
         ...this.#deps,
         relistMs: RELIST_MS,
+        starting: this.#deps.podCidr.stored,
         onUp: (version, listing, features) => this.#onRuntimeUp(version, listing, features),
         onDown: () => this.#setRuntime(undefined, undefined),
         onEvent: (event) => this.#workers.get(event.podUid)?.onEvent(event),

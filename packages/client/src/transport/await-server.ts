@@ -1,0 +1,36 @@
+import { connect } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
+
+/** A process waits for a server only during its first seconds, when the whole lab is probably starting. */
+const STARTUP_SECONDS = 8;
+const POLL_MS = 40;
+const CONNECT_MS = 250;
+
+/**
+ * Waits while all of the servers refuse connections. An API server opens its gRPC port when it is ready, and
+ * a component that called it earlier would back off for up to two seconds. Never rejects.
+ */
+export async function awaitServer(urls: readonly string[], signal: AbortSignal): Promise<void> {
+  if (!urls.every((url) => url.startsWith('grpcs:') && URL.canParse(url))) return;
+
+  while (process.uptime() < STARTUP_SECONDS && !signal.aborted) {
+    const refusals = await Promise.all(urls.map((url) => isRefused(new URL(url))));
+    if (refusals.includes(false)) return;
+    await delay(POLL_MS);
+  }
+}
+
+function isRefused({ hostname, port }: URL): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({
+      host: hostname.replace(/^\[(.*)\]$/, '$1'),
+      port: Number(port),
+      timeout: CONNECT_MS,
+    });
+    const finish = (error?: NodeJS.ErrnoException) => {
+      socket.destroy();
+      resolve(error?.code === 'ECONNREFUSED');
+    };
+    socket.once('connect', finish).once('timeout', finish).on('error', finish);
+  });
+}
