@@ -4,7 +4,19 @@ import { harmless } from '@kubelab/component-base/errors';
 import { marksPatch } from '../core/node-marks.ts';
 import { HANDLE, saveFiles } from './claim-files.ts';
 import { podsUsing } from './core/differences.ts';
-import { nodeOf, NODES, objectOf, podOf, toSave, under, VOLUMES } from './core/objects.ts';
+import {
+  EVENTS,
+  LEASES,
+  nodeOf,
+  NODES,
+  objectOf,
+  type Objects,
+  podOf,
+  type Stored,
+  toSave,
+  under,
+  VOLUMES,
+} from './core/objects.ts';
 import { freezePods } from './freeze-pods.ts';
 import { takeTurn } from '../lock.ts';
 import { FIRST_READY, requireSaveName, type Save, type SaveContents } from './save-folder.ts';
@@ -19,6 +31,10 @@ const NAMESPACES = '/registry/namespaces/';
  * disabled.
  */
 const GATEWAYS_MS = 15_000;
+/** A new lab has settled when nothing has changed for this long. */
+const QUIET = { share: 1 / 30, minMs: 50, maxMs: 1000 };
+/** A lab whose first `up` was interrupted may have workloads that never settle. */
+const SETTLE_MS = 5000;
 const POLL_MS = 50;
 const NODES_POLL_MS = 250;
 const RETRY_MS = 1000;
@@ -43,25 +59,43 @@ export async function saveFirstReady(site: Site, hasGateways: boolean): Promise<
   // A failed save is not retried, because the user goes on to change the lab. If the process is killed, the
   // next `kubelab up` creates the save.
   await using _due = { [Symbol.asyncDispose]: () => site.saves.setFirstDue(false) };
-  if (hasGateways) await gatewaysInstalled(site);
-  const state = await readState(site);
+  using store = new StoreGateway(await site.access());
+  await store.connect();
+  const copy = new StoreCopy(store);
+  if (hasGateways) await gatewaysInstalled(copy);
+  const state = { objects: await settledObjects(copy), revision: copy.revision, nodes: await site.nodes() };
+
   // Skip the slow search for volume data on the nodes if there are no PersistentVolumes. Even a new lab can have PersistentVolumes, if its
   // first `kubelab up` was interrupted.
   const places = under(VOLUMES, state.objects).length === 0 ? [] : await site.places();
   await writeState(site, { ...state, name: FIRST_READY }, places);
 }
 
-/**
- * Waits for the Gateway API CRDs, which are installed when the first node is Ready. If the save lacked them, every reset would reinstall
- * them.
- */
-async function gatewaysInstalled(site: Site): Promise<void> {
-  using store = new StoreGateway(await site.access());
-  await store.connect();
-  const copy = new StoreCopy(store);
+/** Waits for the Gateway API CRDs. If the save lacked them, every reset would reinstall them. */
+async function gatewaysInstalled(copy: StoreCopy): Promise<void> {
   for (const untilMs = performance.now() + GATEWAYS_MS; performance.now() < untilMs; await delay(POLL_MS)) {
     const system = objectOf((await copy.read(NAMESPACES)).get(`${NAMESPACES}kube-system`));
     if (system?.metadata.annotations?.['gateway.kubelab.dev/definitions-installed'] !== undefined) return;
+  }
+}
+
+/**
+ * Reads the objects once the controllers have stopped changing them. A write that followed the save would be a
+ * difference for the first reset.
+ */
+async function settledObjects(copy: StoreCopy): Promise<Objects> {
+  // The time that the start has taken shows how slow the machine is.
+  const quietMs = Math.min(Math.max(QUIET.minMs, performance.now() * QUIET.share), QUIET.maxMs);
+  const untilMs = performance.now() + SETTLE_MS;
+
+  await copy.read();
+  for (;;) {
+    const { revision } = copy;
+    await delay(quietMs);
+    const objects = toSave(await copy.read());
+    const isChanged = ([key, stored]: [string, Stored]) =>
+      (stored.revision ?? 0) > revision && !key.startsWith(EVENTS) && !key.startsWith(LEASES);
+    if (![...objects].some(isChanged) || performance.now() > untilMs) return objects;
   }
 }
 
