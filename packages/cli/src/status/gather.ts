@@ -4,6 +4,7 @@ import { cniPluginsOf, otherEnforcerOf } from '@kubelab/api/cni';
 import { errorMessage } from '@kubelab/component-base';
 import type { MemberState, OpenLab } from '@kubelab/lab';
 import { upstreamLeaders } from '@kubelab/lab/api';
+import { gatewayAccess } from '@kubelab/lab/folder';
 import {
   describeLab,
   describeMember,
@@ -13,8 +14,9 @@ import {
   type MemberKind,
   membersOf,
 } from '@kubelab/lab/plan';
+import { StoreGateway } from '@kubelab/lab/saves';
 import { expiryProblem } from '../cluster/certificate-expiry.ts';
-import { adminClient, storeClient } from '../cluster/clients.ts';
+import { adminClient } from '../cluster/clients.ts';
 import { fullDisk } from './full-disk.ts';
 import { checkWatches, type WatchFields, watchFields } from './watches.ts';
 
@@ -63,6 +65,17 @@ export interface LabView {
 
 type Role = Pick<MemberReport, 'role' | 'term' | 'index'>;
 
+/** A member's status from etcd's JSON gateway, which encodes numbers as strings and omits zero values. */
+interface EtcdStatus {
+  readonly header: { readonly member_id: string };
+  readonly leader?: string;
+  readonly raftTerm?: string;
+  readonly raftIndex?: string;
+  readonly isLearner?: boolean;
+  readonly errors?: readonly string[];
+}
+
+const STATUS_MS = 5000;
 /** With a majority available, an election finishes within this time. */
 const ELECTION_MS = 2000;
 /** The error of a request that got no response starts with the server's URL. */
@@ -109,14 +122,14 @@ export async function gatherView(lab: OpenLab, check = checkWatches): Promise<La
 
 /** Asks each etcd member for its role, and adds the errors that it reports to `problems`. */
 async function storeRoles(lab: OpenLab, problems: string[]): Promise<Map<string, Role>> {
-  using client = await storeClient(lab);
+  using client = new StoreGateway(await gatewayAccess(lab));
   const roles = new Map<string, Role>();
   const ask = async (name: string, endpoint: string) => {
-    const status = await client.status(endpoint);
-    problems.push(...status.errors.map((error) => `${name}: ${error.trim()}`));
-    const leads = String(status.leader) === String(status.header.memberId);
-    const role = status.isLearner ? 'learner' : leads ? 'leader' : 'follower';
-    roles.set(name, { role, term: Number(status.raftTerm), index: Number(status.raftIndex) });
+    const status = await client.askMember<EtcdStatus>(endpoint, 'maintenance/status', {}, STATUS_MS);
+    problems.push(...(status.errors ?? []).map((error) => `${name}: ${error.trim()}`));
+    const leads = status.leader === status.header.member_id;
+    const role = status.isLearner === true ? 'learner' : leads ? 'leader' : 'follower';
+    roles.set(name, { role, term: Number(status.raftTerm ?? 0), index: Number(status.raftIndex ?? 0) });
   };
   const members = membersOf(lab.plan, 'etcd');
   // A member that does not respond is shown without a role.
