@@ -41,7 +41,7 @@ import { choosePublishing } from '../up/core/publishing.ts';
 import { needsContainerd, withinDriverLimits } from '../up/driver-limits.ts';
 import type { UpFlags } from '../up/flags.ts';
 import { proxyChoice, proxyOfFile, requireProxyMode } from '../up/proxy-mode.ts';
-import { ignoredSettings, requestOf, requireHosts, requireRoom } from '../up/request.ts';
+import { ignoredSettings, requestOf, requireHosts, requireRoom, unusualDefaults } from '../up/request.ts';
 import { bringUp, type StartedLab } from './start.ts';
 
 export interface UpOptions {
@@ -190,6 +190,7 @@ export async function resolveRequest(
   const tell = notify ?? report.info;
   if (current !== undefined) requireCapability(current, 'hasControlPlane', 'choose another --name');
   for (const notice of given.notices) tell(notice);
+  if (current === undefined) for (const notice of unusualDefaults(settings, given)) tell(notice);
   const warnings = [
     ...featureGatesFlag['feature-gates'].warnings(wanted.featureGates ?? []),
     ...(current === undefined

@@ -8,7 +8,7 @@ import { testAllocator } from '@kubelab/lab/testing';
 import { requireCompatible } from './compatibility.ts';
 import type { UpFlags } from './flags.ts';
 import { readConfigFile } from './config-file.ts';
-import { ignoredSettings, requestOf } from './request.ts';
+import { ignoredSettings, requestOf, unusualDefaults } from './request.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
 after(() => rm(folder, { recursive: true }));
@@ -88,4 +88,16 @@ test('--flannel-backend=none in a k3d file applies only to a new lab', async () 
   assert.equal(requestOf('lab', {}, config, newer).cni, 'none');
   assert.deepEqual(ignoredSettings({}, config, newer), []);
   assert.throws(() => requestOf('lab', { cni: 'none' }, config, older), /was created with "--cni kubelab"/);
+});
+
+test('a new lab with more than 100 nodes has no replicas and says so, unless the user sets their number', () => {
+  const config = { notices: [] };
+  const shape = (flags: UpFlags) => {
+    const { etcd, apiservers } = requestOf('big', flags, config, undefined);
+    return [etcd, apiservers, unusualDefaults(flags, config).length];
+  };
+
+  assert.deepEqual(shape({ driver: 'hollow', nodes: 100 }), [3, 2, 0]);
+  assert.deepEqual(shape({ driver: 'hollow', nodes: 101 }), [1, 1, 1]);
+  assert.deepEqual(shape({ driver: 'hollow', nodes: 101, etcd: 3 }), [3, 2, 0]);
 });

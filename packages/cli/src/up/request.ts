@@ -51,6 +51,7 @@ export function requestOf(
   const settings = {
     ...DEFAULTS,
     ...pickSettings(Object.assign({}, ...implied) as SettingValues, () => true),
+    ...(hasSingleControlPlane(given) && { etcd: 1, apiservers: 1 }),
     ...chosen,
   };
   const check = (...names: (keyof SettingValues)[]) => {
@@ -97,6 +98,26 @@ export function requestOf(
     featureGates: switches(config.featureGates, flags['feature-gates']),
     runtimeConfig: switches(config.runtimeConfig, flags['runtime-config']),
   };
+}
+
+/** Whether a new lab is so large that replicas would take much of the CPU time that its nodes need. */
+function hasSingleControlPlane({
+  nodes = 0,
+  etcd,
+  apiservers,
+  controlPlane,
+}: Defined<SettingValues>): boolean {
+  return nodes > NODES_MAX && etcd === undefined && apiservers === undefined && controlPlane !== 'pods';
+}
+
+/** Returns the notices about defaults that differ from those of an ordinary lab. */
+export function unusualDefaults(flags: UpFlags, config: LabConfig): string[] {
+  const given = givenSettings(flags, config);
+  if (!hasSingleControlPlane(given) || given.light === true) return [];
+  return [
+    `A lab with more than ${NODES_MAX} nodes gets one etcd member and one API server. ` +
+      'To try a failover, create it with "--etcd 3 --apiservers 2".',
+  ];
 }
 
 /** Returns a notice for each given setting that an existing lab ignores, unless the lab already has that value. */

@@ -1,3 +1,4 @@
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import {
   JOIN_LINKS,
   marksPatch,
@@ -9,6 +10,8 @@ import {
 import { StoppingNodes, type WatchedNode } from '../core/stopping-nodes.ts';
 import { type Connection, followList } from './follow-list.ts';
 
+const PATCHES_AT_ONCE = 16;
+
 /**
  * Applies the lab's labels and taints to each Node when it registers, including when it registers again after deletion. Also removes the
  * taint that `kubelab stop` adds, once the node is back. Returns a function that stops the watch.
@@ -19,6 +22,7 @@ export function keepMarks(
 ): () => void {
   const url = `${connection.server}/api/v1/nodes`;
   const stopping = new StoppingNodes();
+  const turns = new Semaphore(PATCHES_AT_ONCE);
   return followList(connection, {
     url,
     // Pause between list requests, so that the nodes of a large lab are not listed constantly.
@@ -31,11 +35,13 @@ export function keepMarks(
       for (const node of stopping.back(nodes, connection.clock.monotonic()))
         await connection.api.ask('PATCH', `${url}/${node.metadata.name}`, stoppingPatch(node, false));
       const wanted = new Map(Object.entries(await marks()));
-      for (const node of nodes) {
+      const patches = nodes.map(async (node) => {
         const own = wanted.get(node.metadata.name);
         const patch = own === undefined ? undefined : marksPatch(node, own);
-        if (patch !== undefined) await connection.api.ask('PATCH', `${url}/${node.metadata.name}`, patch);
-      }
+        if (patch !== undefined)
+          await turns.run(() => connection.api.ask('PATCH', `${url}/${node.metadata.name}`, patch));
+      });
+      await Promise.all(patches);
     },
   });
 }
