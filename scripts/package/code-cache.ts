@@ -14,6 +14,8 @@ export interface CachedCode {
 /** A file starts with the checksum of the rest of the file, the checksum of the source text, and `runs`. */
 const HEADER_BYTES = 16;
 const [SOURCE_SUM_AT, RUNS_AT] = [4, 8];
+/** The image build creates this file, so that containers do not write their own copies of the cache. */
+const FINAL_FILE = 'final';
 const ROOT_UID = 0;
 const WRITABLE_BY_OTHERS = 0o022;
 
@@ -65,7 +67,7 @@ export class CodeCache {
       // Under sudo, a new parent folder would belong to root, and the user could not add a folder to it.
       if (!fs.existsSync(this.#own)) fs.mkdirSync(this.#own, { mode: 0o755 });
       fs.accessSync(this.#own, fs.constants.W_OK);
-      return true;
+      return !fs.existsSync(join(this.#own, FINAL_FILE));
     });
     return prepared === true;
   }
