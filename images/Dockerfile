@@ -43,6 +43,8 @@ COPY --from=context /kubelab/images/install-systemd.sh /tmp/
 RUN sh /tmp/install-systemd.sh
 COPY --from=context /sorted/machine/authorities.pem /tmp/
 RUN cat /tmp/authorities.pem >>/etc/ssl/certs/ca-certificates.crt && rm /tmp/authorities.pem /tmp/install-*.sh
+COPY --from=context /kubelab/images/crictl.sh /usr/bin/crictl
+RUN chmod 755 /usr/bin/crictl
 
 WORKDIR /kubelab
 COPY --from=dependencies /kubelab ./

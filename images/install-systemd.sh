@@ -7,7 +7,8 @@ command -v apt-get >/dev/null || { echo '"--init systemd" needs a base image wit
 export DEBIAN_FRONTEND=noninteractive
 apt-get update
 apt-get install -y --no-install-recommends \
-  systemd systemd-sysv openssh-server openssh-client cron sudo less nano bash-completion etcd-client python3 python3-yaml
+  systemd systemd-sysv openssh-server openssh-client cron sudo less nano bash-completion etcd-client python3 python3-yaml \
+  net-tools iputils-ping bind9-dnsutils netcat-openbsd wget git vim lsof psmisc tree
 # Extract only etcdutl. Debian ships it in the same package as the etcd server, which nodes do not need.
 cd /tmp
 apt-get download etcd-server

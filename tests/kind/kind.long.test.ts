@@ -63,6 +63,22 @@ async function checkAddons(caller: KindCaller, control: string, lab: string): Pr
   );
 }
 
+/** Checks that `crictl` lists an image of the node under its full name, and removes another name of it. */
+async function checkCrictl(caller: KindCaller, node: string, image: string): Promise<void> {
+  const onNode = (line: string) => caller.output(`docker exec ${node} sh -c '${line}'`);
+  const row = new RegExp(
+    `^IMAGE +TAG +IMAGE ID +SIZE\\n[^]*^docker.io/library/${image.replace(':', ' +')} +[\\da-f]{13} `,
+    'm',
+  );
+  assert.match(await onNode('crictl images'), row);
+
+  const [from, to] = [image, 'spare:1'].map((name) => `docker.io/library/${name}`);
+  await onNode(`docker tag ${from} ${to} || ctr -n k8s.io images tag ${from} ${to}`);
+  assert.match(await onNode('crictl images -q spare:1'), /^sha256:[\da-f]{64}\n$/);
+  assert.equal(await onNode('crictl rmi spare:1; crictl images -q spare'), `Deleted: ${to}\n`);
+  assert.equal((await caller.run(`docker exec ${node} crictl ps`)).code, 1);
+}
+
 /** Checks that nodes and pods can reach a container on the `kind` network by name, and that a node cannot reach it after `kubelab cut`. */
 async function checkKindNetwork(caller: KindCaller, cluster: string, lab: string): Promise<void> {
   const [server, worker] = [ownName('kind-server'), `${cluster}-worker`];
@@ -105,6 +121,7 @@ suite('kind clusters with real containers', { skip, timeout: 900_000 }, () => {
       await caller.output(`kubectl get pod imported -o jsonpath='{.status.containerStatuses[0].imageID}'`),
       /^([\w./-]+@)?sha256:[\da-f]{64}$/,
     );
+    await checkCrictl(caller, node, 'imported:1');
     await caller.output(`docker exec ${node} systemctl stop kubelet
       kubectl wait --timeout 2m --for condition=Ready=Unknown node/${node}
       docker exec ${node} systemctl start kubelet
@@ -158,6 +175,7 @@ suite('kind clusters with real containers', { skip, timeout: 900_000 }, () => {
 
       // kubelab's own commands use the same node names.
       assert.equal(await caller.output(`kubelab shell ${control} --name ${lab} -- hostname`), `${control}\n`);
+      if (driver === 'docker') await checkCrictl(caller, control, image);
       if (driver === 'docker') await checkKindNetwork(caller, name, lab);
       await checkAddons(caller, control, lab);
       assert.equal(

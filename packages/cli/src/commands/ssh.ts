@@ -3,7 +3,7 @@ import type { OpenLab } from '@kubelab/lab';
 import { describeLab, type MemberPlan } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
 import { nameFlag } from '../core/text.ts';
-import { installOnNodes, NODE_TOOLS } from '../kubectl/on-nodes.ts';
+import { installOnNodes, SHELL_TOOLS } from '../kubectl/on-nodes.ts';
 import { defineNodeCommand } from './node-command.ts';
 
 const useShell = ({ plan }: OpenLab, { name }: MemberPlan) => `use "kubelab shell ${name}${nameFlag(plan)}"`;
@@ -29,7 +29,7 @@ export const ssh = defineNodeCommand({
     // Reinstall the node tools from the cache, in case a node's container was replaced. There is no need to report missing tools, because
     // "kubelab up" has already done so. For an interactive shell, install the tools on all nodes, because the user may connect from this
     // node to any other.
-    await installOnNodes(lab, NODE_TOOLS, { consent: 'no', nodes: rest.length === 0 ? undefined : [node] });
+    await installOnNodes(lab, SHELL_TOOLS, { consent: 'no', nodes: rest.length === 0 ? undefined : [node] });
     // The ssh client runs on the node itself. The host therefore does not need OpenSSH, a route to the node, or a published SSH port.
     const client = ['ssh', '-o', 'ConnectionAttempts=10', 'root@localhost', ...rest];
     return runHere(await lab.driver.shellCommand(lab, node, client, { isHere: true }));

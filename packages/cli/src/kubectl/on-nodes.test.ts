@@ -7,8 +7,9 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { KUBERNETES_MINOR } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { run } from '@kubelab/lab/processes';
 import { pack } from 'tar-stream';
@@ -125,4 +126,16 @@ test('an archive without the program is rejected, and nothing is cached', async 
   const problems = await installOnNodes(lab, ['helm'], { consent: 'yes' });
   assert.match(problems.join('\n'), /does not contain linux-s390x\/helm$/);
   assert.deepEqual(await readdir(join(folder, 'kubelab')), []);
+});
+
+test("the host's kubectl is copied only if the API server supports its version", onLinux, async (t) => {
+  const { lab, folder, bin } = await machine(t, process.arch, {});
+  const install = async (minor: number) => {
+    await writeFile(join(bin, 'kubectl'), program(`echo Client Version: v1.${minor}.2`), { mode: 0o755 });
+    return installOnNodes(lab, ['kubectl'], { consent: 'no' });
+  };
+  const own = Number(KUBERNETES_MINOR);
+  assert.match((await install(own - 2)).join(), /^kubectl has an unsupported version on node-1: add "--yes"/);
+  assert.deepEqual(await install(own - 1), []);
+  for (const node of NODES) assert.deepEqual(await readdir(join(folder, node)), ['kubectl']);
 });

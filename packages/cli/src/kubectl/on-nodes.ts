@@ -1,12 +1,14 @@
-/** Installs crictl and Helm on nodes, whose platform may differ from the host's. */
-import { errorMessage } from '@kubelab/component-base';
+/** Installs crictl, Helm and kubectl on nodes, whose platform may differ from the host's. */
+import { errorMessage, KUBERNETES_MINOR } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { describeLab, type MemberPlan, membersOf } from '@kubelab/lab/plan';
-import { findProgram, run } from '@kubelab/lab/processes';
-import { cachedRelease, type Consent, downloadHint } from './cache.ts';
+import { findProgram, run, tryRun } from '@kubelab/lab/processes';
+import { type Consent, cachedRelease, downloadHint } from './cache.ts';
 
 export const NODE_TOOLS = ['crictl', 'helm'] as const;
-export type NodeTool = (typeof NODE_TOOLS)[number];
+/** The image's kubectl is Debian's, which warns that it is too old for the API server. */
+export const SHELL_TOOLS = [...NODE_TOOLS, 'kubectl'] as const;
+export type NodeTool = (typeof SHELL_TOOLS)[number];
 
 export interface InstallOptions {
   readonly consent: Consent;
@@ -19,11 +21,16 @@ export interface InstallOptions {
  * lesson's terminal.
  */
 export const NODE_PATH = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+/** A shell pattern for the versions of kubectl that Kubernetes supports with this API server. */
+const KUBECTL_VERSIONS = [-1, 0, 1].map((skew) => `*v1.${Number(KUBERNETES_MINOR) + skew}.*`).join('|');
 /**
  * Defines `is TOOL PROGRAM`, which succeeds if the program runs on the node and prints that tool's version. The host's program may need
  * libraries that the node lacks, or may be a launcher, such as `snap`, that prints a version of its own.
  */
 const IS = `is() {
+  if [ "$1" = kubectl ]; then
+    case $("$2" version --client) in ${KUBECTL_VERSIONS}) return ;; *) return 1 ;; esac
+  fi
   if [ "$1" = helm ]; then set -- "$("$2" version)" version.BuildInfo; else set -- "$("$2" --version)" 'crictl version'; fi
   case $1 in *"$2"*) ;; *) false ;; esac
 }`;
@@ -58,17 +65,25 @@ export async function installOnNodes(
     for (const tool of tools.filter((each) => missing.includes(each) && !problems.has(each))) {
       const install = await shell(INSTALL, tool);
       const isLikeHost = process.platform === 'linux' && process.arch === platform.arch;
-      const installed = isLikeHost ? await findProgram(tool) : undefined;
+      const installed = isLikeHost ? await ownProgram(tool) : undefined;
       if (installed !== undefined && (await runWithInput(install, installed)) === undefined) continue;
       const problem = await cachedRelease(tool, consent, platform).then(
         (path) =>
           path === undefined ? downloadHint(tool, 'add "--yes"', platform) : runWithInput(install, path),
         errorMessage,
       );
-      if (problem !== undefined) problems.set(tool, `${tool} is not installed on ${node.name}: ${problem}`);
+      const state = tool === 'kubectl' ? 'has an unsupported version' : 'is not installed';
+      if (problem !== undefined) problems.set(tool, `${tool} ${state} on ${node.name}: ${problem}`);
     }
   }
   return [...problems.values()];
+}
+
+/** Returns the host's program, unless it is a version that the node would reject after the copy. */
+async function ownProgram(tool: NodeTool): Promise<string | undefined> {
+  const path = await findProgram(tool);
+  if (path === undefined || tool !== 'kubectl') return path;
+  return (await tryRun(['/bin/sh', '-c', `${IS}; is kubectl "$0"`, path])) === undefined ? undefined : path;
 }
 
 /** Runs a command with the file at `path` as its stdin. Returns the error output if the command fails. */
