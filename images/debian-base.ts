@@ -29,7 +29,7 @@ export async function writeDebianBase(archive: string, folder: string, foreign?:
   await mkdir(join(own, 'usr/sbin'));
   await writeFile(join(own, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', { mode: 0o755 });
   await run([
-    await findMmdebstrap(folder),
+    ...(await findMmdebstrap(folder)),
     '--quiet',
     '--variant=minbase',
     ...(foreign === undefined ? [] : [`--architectures=${foreign.architecture}`, '--skip=check/qemu']),
@@ -68,15 +68,17 @@ export async function addNode(prefix: string, folder: string, node: string): Pro
  * Returns the mmdebstrap command. If it is not installed, downloads its package and unpacks it into `folder`, so that the machine is not
  * changed.
  */
-async function findMmdebstrap(folder: string): Promise<string> {
+async function findMmdebstrap(folder: string): Promise<string[]> {
   if (!existsSync(KEYRING)) throw new Error('mmdebstrap and debian-archive-keyring are not installed');
   // A broken mmdebstrap is treated like a missing one. A failed download is reported below.
-  if ((await tryRun(['mmdebstrap', '--version'])) !== undefined) return 'mmdebstrap';
+  if ((await tryRun(['mmdebstrap', '--version'])) !== undefined) return ['mmdebstrap'];
   await tryRun(['env', '-C', folder, 'apt-get', 'download', 'mmdebstrap']);
   const file = (await readdir(folder)).find((name) => name.endsWith('.deb'));
   if (file === undefined) throw new Error('mmdebstrap is not installed');
   await run(['dpkg-deb', '--extract', join(folder, file), join(folder, 'tool')]);
-  return join(folder, 'tool/usr/bin/mmdebstrap');
+  // mmdebstrap also runs mmtarfilter from that folder.
+  const programs = join(folder, 'tool/usr/bin');
+  return ['env', `PATH=${programs}:${process.env['PATH']}`, join(programs, 'mmdebstrap')];
 }
 
 /** Returns apt source lines for the mirrors that this machine uses. If there are none, mmdebstrap uses Debian's default mirror. */
