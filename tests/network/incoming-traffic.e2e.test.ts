@@ -4,7 +4,7 @@ import { get } from 'node:http';
 import { join } from 'node:path';
 import { after, suite } from 'node:test';
 import { eventually, ownNumber } from '@kubelab/component-base/testing';
-import { checkHostNames } from '../support/host-server.ts';
+import { checkHostNames, checkHostNamesOutsidePods } from '../support/host-server.ts';
 import { installedKubectls, TestLab } from '../support/lab.ts';
 import { checkLocalhostPorts } from '../support/localhost-ports.ts';
 import { prerequisite, test } from '../support/story.ts';
@@ -85,6 +85,12 @@ suite('traffic into a cluster', { skip: unavailable(), timeout: 400_000 }, () =>
 
   test('a pod reaches a server on the host by name', () =>
     checkHostNames((script) => lab.kubectlOk(['exec', 'deployment/web', '--', 'sh', '-c', script])));
+
+  test('a node, an Ingress and a webhook reach it too', () =>
+    checkHostNamesOutsidePods(
+      (...words) => lab.kubectlOk(words),
+      (script) => lab.ok(['shell', 'node-1', '--', 'sh', '-c', script]),
+    ));
 
   test('node ports respond on localhost, and load balancer ports on request', (t) =>
     checkLocalhostPorts(t, lab));

@@ -9,6 +9,7 @@ import type { EndpointSlice, Service } from '@kubelab/api';
 import { defaultCorefile } from '@kubelab/api/cluster-dns';
 import { checkCorefile } from '@kubelab/api/corefile-check';
 import { Metrics, seededRandom, silentLogger } from '@kubelab/component-base';
+import { gatewayIn } from '@kubelab/component-base/host-address';
 import { FakeClock, metricValue } from '@kubelab/component-base/testing';
 import { DNSSEC_OK, decode, encode, type OptAnswer, type Packet } from 'dns-packet';
 import { buildChains } from './chain.ts';
@@ -16,7 +17,6 @@ import { encodeReply } from './core/fit.ts';
 import { codeName, type Query } from './core/query.ts';
 import { serverBlocks, withFormerDefaults } from './core/server-blocks.ts';
 import { filesOf } from './files.ts';
-import { gatewayIn } from './host-names.ts';
 import type { Cluster } from './view.ts';
 
 const SVC = 'default.svc.cluster.local';

@@ -1,8 +1,8 @@
-import { type ComponentOptions, type FlagSpecs, Metrics } from '@kubelab/component-base';
 import { readCorefile } from '@kubelab/api/corefile-syntax';
+import { type ComponentOptions, type FlagSpecs, Metrics } from '@kubelab/component-base';
+import { defaultGateway } from '@kubelab/component-base/host-address';
 import { buildChains, type Chains } from './chain.ts';
 import { serverBlocks } from './core/server-blocks.ts';
-import { defaultGateway } from './host-names.ts';
 import type { ServerDeps } from './plugins/plugin.ts';
 import { DnsListener } from './server.ts';
 import { upstreamServers } from './upstream.ts';

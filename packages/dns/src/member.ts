@@ -1,10 +1,10 @@
 import { connectFromNode, createEventRecorder, serveSecurely, servingFlags } from '@kubelab/client';
 import { type ComponentOptions, type FlagSpecs, Metrics } from '@kubelab/component-base';
 import { DEFAULT_CLUSTER_DOMAIN, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
+import { defaultGateway } from '@kubelab/component-base/host-address';
 import { splitList } from '@kubelab/component-base/ip';
 import type { Query } from './core/query.ts';
 import { followConfig } from './follow-config.ts';
-import { defaultGateway } from './host-names.ts';
 import { RESOLV_CONF } from './node-server.ts';
 import { DnsListener } from './server.ts';
 import { upstreamServers } from './upstream.ts';

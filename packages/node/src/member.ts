@@ -23,6 +23,7 @@ import {
 import { chooseSnapshotter, prepareCni, prepareContainerd } from './containerd.ts';
 import { prepareCrio } from './crio.ts';
 import { nodeFlags } from './flags.ts';
+import { addHostNames } from './hosts-file.ts';
 import { chooseIptables, placeMounts, prepareNode } from './prepare.ts';
 
 const CIDR_POLL_MS = 50;
@@ -53,9 +54,13 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     if (flags.runtime === 'hollow') return keep(kubeletCommand(flags, own));
     if (flags['registry-forward'] !== undefined && !flags['prepare-only'])
       onStop(await forwardRegistry(flags['registry-forward'], log));
+    // This takes a moment offline, so the node does not wait for it.
+    const nameHost = () =>
+      addHostNames().catch((err: unknown) => log.warn("could not add the host's names", { err }));
     // systemd runs the kubelet and the container runtime. This process runs as another unit, and handles everything else.
     if (flags.init === 'systemd' && !flags['prepare-only']) {
       await chooseIptables();
+      void nameHost();
       const podCidr = await waitForFile(podCidrFile(flags), clock, signal);
       if (flags.cni !== 'none') await (await import('./systemd/setup.ts')).installPodNetwork(podCidr);
       return keep(helpersCommand(flags, own));
@@ -82,6 +87,7 @@ export const node: ComponentOptions<typeof nodeFlags> = {
       });
       return stop();
     }
+    void nameHost();
     // 2. Start the process that serves Services, DNS and Ingresses, and the kubelet, which registers the Node.
     // On the first start, the kubelet also provides the pod CIDR.
     // The kubelet imports images with ctr, which does not read containerd's configuration.

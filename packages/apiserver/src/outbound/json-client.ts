@@ -4,6 +4,7 @@ import type { Clock } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, http } from '@kubelab/component-base/http';
 import { verifyingName } from '@kubelab/component-base/server-name';
 import { parse } from '../parse-yaml.ts';
+import { lookupWithHost } from './host-lookup.ts';
 import { readAnswer } from './read-answer.ts';
 
 /** The URL and credentials of a token or authorization webhook, from a kubeconfig's current context. */
@@ -149,6 +150,7 @@ export class JsonClient {
         ...(this.#remote.token === undefined ? {} : { authorization: `Bearer ${this.#remote.token}` }),
       },
       auth: this.#remote.auth,
+      lookup: lookupWithHost,
       signal: AbortSignal.timeout(timeoutMs),
       maxHeaderSize: HEADER_BYTES_MAX,
     };

@@ -6,6 +6,7 @@ import { type Clock, errorMessage } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
 import { SERVICE_PORT_DEFAULT } from './client-config.ts';
 import type { WebhookCredentials } from './credentials.ts';
+import { lookupWithHost } from './host-lookup.ts';
 import type { Credentials } from './json-client.ts';
 import { readAnswer } from './read-answer.ts';
 import { responseError } from './response-error.ts';
@@ -82,7 +83,13 @@ export class WebhookClient {
       'content-length': Buffer.byteLength(body),
       ...(token !== undefined && { authorization: `Bearer ${token}` }),
     };
-    const options = { ...given, method: 'POST', headers, maxHeaderSize: HEADER_BYTES_MAX };
+    const options = {
+      ...given,
+      method: 'POST',
+      headers,
+      lookup: lookupWithHost,
+      maxHeaderSize: HEADER_BYTES_MAX,
+    };
     const send = () => httpsRequest(url, { ...options, agent: this.#agentFor(config) }).end(body);
     const limits = { signal, bytesMax: ANSWER_BYTES_MAX, tooLarge: 'http: response body too large' };
     return readAnswer(send, limits);

@@ -2,6 +2,7 @@ import { domainsOfZone } from '@kubelab/api/corefile';
 import { isServerAddress } from '@kubelab/api/corefile-check';
 import type { Line } from '@kubelab/api/corefile-syntax';
 import { counter, histogram } from '@kubelab/component-base';
+import { isHostName } from '@kubelab/component-base/host-address';
 import {
   AUTHENTIC_DATA,
   CHECKING_DISABLED,
@@ -23,7 +24,7 @@ import {
 } from '../core/query.ts';
 import { encodeWithQuestion, readSections } from '../core/records.ts';
 import { domainOf, integerOf, optionOf, optionsOf } from '../core/server-blocks.ts';
-import { answerHostName, isHostName } from '../host-names.ts';
+import { answerHostName } from '../host-names.ts';
 import { serverWithPort, Upstream } from '../upstream.ts';
 import type { Plugin, Setup } from './plugin.ts';
 import { TIME_BUCKETS } from './prometheus.ts';

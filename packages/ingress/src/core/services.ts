@@ -1,4 +1,4 @@
-import { endpointsForTraffic, type EndpointSlice, type Service } from '@kubelab/api';
+import { type EndpointSlice, endpointsForTraffic, type Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
@@ -54,7 +54,8 @@ export function targetsOf(
   const whole = host.replace(/\.$/, '');
   const short = whole.endsWith(domain) ? whole.slice(0, -domain.length) : whole;
   const [, pod, name, namespace] = /^(?:([^.]+)\.)?([^.]+)\.([^.]+)\.svc$/.exec(short) ?? [];
-  if (name === undefined) return [{ host, port: number }];
+  // The host's names are in the node's /etc/hosts, where a name with a final dot does not match.
+  if (name === undefined) return [{ host: whole.endsWith('.internal') ? whole : host, port: number }];
   return targetsOf(sources, `${namespace}/${name}`, number, aliasCount + 1, pod);
 }
 
