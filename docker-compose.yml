@@ -2,7 +2,7 @@
 # Written by scripts/generate-compose.ts from the same plan and the same commands as the docker driver.
 # If port 6443 is in use: KUBELAB_PORT=16443 docker compose up
 # docker push localhost:5001/web:1 makes an image available to all nodes; KUBELAB_REGISTRY_PORT changes the port.
-# Node ports are not published on localhost. To forward one: ./kubelab open svc/web --local-port 30010
+# On Linux, node ports respond on localhost. For Docker Desktop, see docs/networking.md.
 # If Docker rejects a capability such as CAP_SYSLOG: KUBELAB_CAP_SYSLOG=CHOWN docker compose up (docs/reference/nodes.md).
 # After updating the source: docker compose up --build. Behind a proxy, or without a registry: docs/image.md.
 services:
@@ -780,6 +780,31 @@ services:
       - --print-url=http://127.0.0.1:${KUBELAB_DASHBOARD_PORT:-6480}
     volumes:
       - ./lab/members/dashboard-1:/etc/kubelab:ro
+  publisher:
+    image: kubelab:latest
+    pull_policy: never
+    network_mode: host
+    userns_mode: host
+    restart: unless-stopped
+    cap_drop:
+      - ALL
+    cap_add:
+      - DAC_OVERRIDE
+    security_opt:
+      - label=disable
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
+    depends_on:
+      init:
+        condition: service_completed_successfully
+    command:
+      - publisher
+      - --server=https://127.0.0.1:${KUBELAB_PORT:-6443}
+    volumes:
+      - ./lab/members/images-1:/etc/kubelab:ro
   kubectl:
     image: kubelab:latest
     pull_policy: never

@@ -1,21 +1,23 @@
 // needs: engine
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdtempSync, readdirSync, realpathSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { get } from 'node:http';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, type TestContext } from 'node:test';
 import { eventually, freePort } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
-import { addCompanyFiles, writeFreshClone } from '../support/clone.ts';
 import { failedVisit } from '../../packages/cli/src/demo/visit.ts';
 import { composePlan } from '../../packages/lab/src/compose/plan.ts';
 import { canListen } from '../../packages/lab/src/folder/allocate.ts';
 import { ageCertificates } from '../support/age-certificates.ts';
-import { engineMiscounted, reserveEngine, startEngine } from '../support/engine.ts';
+import { addCompanyFiles, writeFreshClone } from '../support/clone.ts';
 import { checkControl } from '../support/control.ts';
-import { checkHostNames } from '../support/host-server.ts';
+import { engineMiscounted, reserveEngine, startEngine } from '../support/engine.ts';
+import { checkHostNames, checkHostNamesOutsidePods } from '../support/host-server.ts';
 import { folderForLogs } from '../support/kept-logs.ts';
 import {
   execute,
@@ -182,6 +184,9 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
   test('a pod reaches a server on the host by name', () =>
     checkHostNames((script) => kubectl('exec', 'deployment/web', '--', 'sh', '-c', script)));
 
+  test('a node, an Ingress and a webhook reach it too', () =>
+    checkHostNamesOutsidePods(kubectl, (script) => composed('exec', '-T', 'node-1', 'sh', '-c', script)));
+
   test("HOSTPATH-1 a pod that mounts the Docker socket gets its node's engine, not the host's", async () => {
     const volumes = [{ name: 'socket', hostPath: { path: '/var/run/docker.sock' } }];
     const volumeMounts = [{ name: 'socket', mountPath: '/socket' }];
@@ -197,6 +202,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
   });
 
   let balancerIp = '';
+  let nodePort = 0;
   /** Sends a request to the address, and returns the pod's response, or undefined on failure. */
   const answer = (address: string, host = address) =>
     new Promise<string | undefined>((done) => {
@@ -207,9 +213,10 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
       });
       asked.on('timeout', () => asked.destroy()).on('error', () => done(undefined));
     });
-  /** Waits until the Service's pods answer at its load balancer address and through the Ingress. */
+  /** Waits until the Service's pods answer at its load balancer address, at its node port on localhost, and through the Ingress. */
   const waysInAnswer = async (when: string) => {
-    for (const [address, host] of [[balancerIp], [`127.0.0.1:${webPort}`, 'shop.kubelab.localhost']] as const)
+    const ingress = [`127.0.0.1:${webPort}`, 'shop.kubelab.localhost'] as const;
+    for (const [address, host] of [[balancerIp], [`localhost:${nodePort}`], ingress] as const)
       assert.match(
         await eventually(`${address} answers ${when}`, () => answer(address, host), 90_000),
         /^web-/,
@@ -227,6 +234,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
         async () => (await kubectl(...service, 'jsonpath={.status.loadBalancer.ingress[0].ip}')) || undefined,
         60_000,
       );
+      nodePort = Number(await kubectl(...service, 'jsonpath={.spec.ports[0].nodePort}'));
       await waysInAnswer('at first');
       const network = await run('docker', [
         'network',
@@ -251,6 +259,28 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
       assert.match((await answer(`${pod?.status.podIP}:8080`)) ?? '', /^web-/);
     },
   );
+
+  test('PUBLISH-1 node ports are only on loopback, and a port that is in use is reported and retried', async () => {
+    const listeners = await run('ss', ['-Hltn', `sport = :${nodePort}`]);
+    assert.match(listeners, /^(LISTEN +\d+ +\d+ +(127\.0\.0\.1|\[::1\]):\d+ .*\n)+$/);
+
+    const port = nodePort === 30_000 ? 30_001 : nodePort - 1;
+    const blocker = createServer();
+    await once(blocker.listen(port, '127.0.0.1'), 'listening');
+    try {
+      await kubectl('create', 'service', 'nodeport', 'busy', '--tcp=80:8080', `--node-port=${port}`);
+      await kubectl('set', 'selector', 'service', 'busy', 'app=web');
+      const isReported = async () => /PortNotPublished/.test(await kubectl('describe', 'service', 'busy'));
+      await eventually('the Service has an event', isReported, 30_000);
+      assert.match(await composed('logs', 'publisher'), /cannot publish a port.*another program/);
+    } finally {
+      blocker.close();
+    }
+
+    await eventually('the freed port responds', () => answer(`localhost:${port}`), 30_000);
+    await kubectl('delete', 'service', 'busy');
+    await eventually('the port is closed', () => canListen(port), 30_000);
+  });
 
   test('the dashboard container logs its URL, and can kill and start a component of its Compose project', async () => {
     const log = await composed('logs', '--no-color', 'dashboard-1');
@@ -289,7 +319,9 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
     await kubelab('stop', 'scheduler-2');
     assert.equal((await member('scheduler-2'))?.state, 'down');
     assert.match(await kubelab('kill', 'node-3', '--watch'), /^node-3 killed\n.*\d ?m?s/);
+    await composed('stop', 'publisher');
     assert.match(await kubelab('start'), /is ready/);
+    await waysInAnswer('after "kubelab start"');
     assert.match(await kubelab('labs'), /compose +running/);
   });
 
@@ -419,5 +451,6 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
     ])
       assert.equal(await run('docker', [...words, '--quiet', '--filter', filter]), '');
     assert.match((await tryKubelab('status')).stderr, /no lab "lab"/);
+    assert.equal(await canListen(nodePort), true);
   });
 });

@@ -34,7 +34,10 @@ test('each lab that does not publish the port says what to run', () => {
   assert.match(reach({ type: 'LoadBalancer' }, {}, [own]), /"kubelab up --publish-services all"/);
   assert.match(reach({}, {}), /"kubelab start"/);
   const compose = { project: 'p', network: 'n', containers: {} };
-  assert.match(reach({}, { publishServices: undefined, compose }), /^Compose.*--local-port 30010"[^\n]*$/);
+  assert.match(
+    reach({}, { publishServices: undefined, compose }),
+    /localhost:30010.*Linux.*\nOtherwise, run "kubelab open/,
+  );
   assert.match(reach({}, { driver: 'hollow' }), /hollow nodes/);
   assert.equal(reach({ type: 'ExternalName' }, {}), '');
 });

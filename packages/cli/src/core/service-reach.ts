@@ -32,7 +32,10 @@ export function describeReach(
     const open = `kubelab open ${object} -n ${metadata.namespace}${lab}`;
     return managesMembers || port.nodePort === undefined
       ? [...found, `Run "${open}" to get an address${which}.`]
-      : `Compose publishes no node ports. Run "${open} --local-port ${port.nodePort}" to forward this one.`;
+      : [
+          `${addressOf(port, 'localhost', port.nodePort)} (node port${which}), if Docker runs directly on Linux and the port is free`,
+          `Otherwise, run "${open}" to get an address${which}.`,
+        ];
   });
   if (!managesMembers || (type !== 'NodePort' && type !== 'LoadBalancer')) return lines;
 

@@ -4,6 +4,7 @@ import type { MemberPlan } from '../core/plan.ts';
 import { containerName } from '../drivers/docker/containers.ts';
 import { DockerDriver } from '../drivers/docker/driver.ts';
 import { docker } from '../drivers/docker/engine.ts';
+import { COMPOSE_LABELS, publisherContainers } from '../drivers/docker/objects.ts';
 import type { DriverLab } from '../drivers/driver.ts';
 
 /**
@@ -30,5 +31,17 @@ export class ComposeDriver extends DockerDriver {
         if (verb !== undefined) await docker(verb, containerName(lab.plan, member));
       }),
     );
+    await switchPublisher('start', lab);
   }
+
+  override async stopAll(lab: DriverLab): Promise<void> {
+    await switchPublisher('stop', lab);
+    await super.stopAll(lab);
+  }
+}
+
+async function switchPublisher(verb: 'start' | 'stop', { plan }: DriverLab): Promise<void> {
+  const filter = ['--filter', `label=${COMPOSE_LABELS.project}=${plan.compose?.project}`];
+  const ids = await publisherContainers(filter, '--all');
+  if (ids.length > 0) await docker(verb, ...ids);
 }

@@ -2,6 +2,7 @@ import { memberCidrIpv6 } from '../core/ip-family.ts';
 import { memberCommand } from '../core/member-command.ts';
 import { inside, type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
 import { PROXY_VARIABLES } from '../core/proxies.ts';
+import { COMPOSE_PUBLISHER } from '../core/publishing.ts';
 import { POD_CAPABILITIES } from '../drivers/docker/capabilities.ts';
 import {
   CONTAINER_PATHS,
@@ -56,7 +57,12 @@ export function composeFile(): Readonly<Record<string, unknown>> {
     .flatMap(({ kind, name }) => [name, ...(kind === 'node' ? keptVolumes(name).keys() : [])])
     .map((name) => [name, {}] as const);
   return {
-    services: { init: initService(), ...members, kubectl: kubectlService(plan) },
+    services: {
+      init: initService(),
+      ...members,
+      [COMPOSE_PUBLISHER]: publisherService(),
+      kubectl: kubectlService(plan),
+    },
     volumes: { ...Object.fromEntries(volumes), shared: {} },
   };
 }
@@ -111,6 +117,26 @@ function initService() {
     environment: fromShell([ANY_ENGINE]),
     command: ['compose-init', '--owner-of=/project/docker-compose.yml', `--api-port=${API_PORT_VARIABLE}`],
     volumes: ['./lab:/lab', './docker-compose.yml:/project/docker-compose.yml:ro', ENGINE_SOCKET],
+  };
+}
+
+/** Compose cannot publish a port that is chosen later, so this service listens on the host's loopback itself. */
+function publisherService(): Service {
+  return {
+    image: IMAGE,
+    pull_policy: 'never',
+    network_mode: 'host',
+    // An engine that remaps users would otherwise reject the service before `init` can explain that it is unsupported.
+    userns_mode: 'host',
+    restart: 'unless-stopped',
+    cap_drop: ['ALL'],
+    // The key belongs to the user.
+    cap_add: ['DAC_OVERRIDE'],
+    security_opt: [WITHOUT_SELINUX_LABEL],
+    logging: { driver: 'json-file', options: { ...LOG_LIMITS } },
+    depends_on: { init: { condition: 'service_completed_successfully' } },
+    command: ['publisher', `--server=https://127.0.0.1:${API_PORT_VARIABLE}`],
+    volumes: [`./lab/members/images-1:${CONTAINER_PATHS.config}:ro`],
   };
 }
 

@@ -6,15 +6,15 @@ import { type EngineRegistryInfo, registriesOfEngine } from '../core/engine-regi
 import { membersOf } from '../core/plan.ts';
 import { IP_FAMILIES } from '../core/up-settings.ts';
 import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
+import { askEngine } from '../drivers/docker/engine-api.ts';
 import { flushFolder } from '../drivers/flush.ts';
 import { engineSettings } from '../folder/node-files.ts';
 import { giveToOwnerOf } from '../folder/owners.ts';
 import { labPkiPlan } from '../folder/pki.ts';
-import { askEngine } from '../drivers/docker/engine-api.ts';
 import { SaveFolder } from '../saves/save-folder.ts';
 import { composePlan } from './plan.ts';
 import { renewCertificates } from './renew-certificates.ts';
-import { refusalOfEngine } from './require-engine.ts';
+import { type EngineKind, nodePortNotice, refusalOfEngine } from './require-engine.ts';
 
 const initFlags = {
   folder: {
@@ -54,9 +54,11 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     if (!pathExists(join(flags.folder, 'pki/admin.crt')))
       await new SaveFolder(join(flags.folder, 'images')).setFirstDue(true);
     await renewCertificates(flags.folder, labPkiPlan(plan), { clock, log });
-    const info = await askEngine<EngineRegistryInfo>('/info').catch((err: unknown) =>
+    const info = await askEngine<EngineRegistryInfo & EngineKind>('/info').catch((err: unknown) =>
       log.warn("could not read the engine's registry settings", { err }),
     );
+    const notice = nodePortNotice(info ?? {});
+    if (notice !== undefined) process.stderr.write(`${notice}\n`);
     const registries = registriesOfEngine(info ?? {});
     for (const node of [...membersOf(plan, 'node'), ...membersOf(plan, 'images')]) {
       const settings = engineSettings(plan, node, registries, `${CONTAINER_PATHS.config}/certs`);

@@ -1,6 +1,7 @@
 import type { Clock, Logger } from '@kubelab/component-base';
 import type { PkiPlan } from '@kubelab/pki';
 import { docker } from '../drivers/docker/engine.ts';
+import { publisherContainers } from '../drivers/docker/objects.ts';
 import { findOwnLab, listContainers } from '../in-container/list.ts';
 
 /**
@@ -16,13 +17,16 @@ export async function renewCertificates(
   const { leavesMs } = await completeLabPki(folder, plan, clock.now());
   if (leavesMs - clock.now() >= RENEW_BEFORE_MS) return;
 
-  const containers = await findOwnLab()
-    .then(listContainers)
+  const ids = await findOwnLab()
+    .then(async (lab) => [
+      ...(await listContainers(lab)).filter(({ state }) => state !== 'down').map(({ id }) => id),
+      ...(await publisherContainers(lab.filter)),
+    ])
     .catch((err: unknown) => {
       log.warn('could not list the containers; if the lab is running, run "docker compose restart"', { err });
       return [];
     });
-  const running = new Set(containers.filter(({ state }) => state !== 'down').map(({ id }) => id));
+  const running = new Set(ids);
 
   if (running.size > 0) await docker('stop', ...running);
   await ensureLabPki(folder, plan, clock.now());

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { composeFile } from './file.ts';
-import { refusalInside } from './require-engine.ts';
+import { nodePortNotice, refusalInside } from './require-engine.ts';
 
 const ROOT = '         0          0 4294967295\n';
 const USER = '         0       1000          1\n         1     100000      65536\n';
@@ -43,4 +43,10 @@ test('every service that keeps running has a log limit', () => {
   >;
   const unlimited = Object.keys(services).filter((name) => !services[name]?.logging?.options['max-size']);
   assert.deepEqual(unlimited, ['init', 'kubectl']);
+});
+
+test('an engine whose host network is not the machine gets a notice about node ports', () => {
+  assert.equal(nodePortNotice({ OperatingSystem: 'Debian GNU/Linux 13', SecurityOptions: null }), undefined);
+  assert.match(nodePortNotice({ OperatingSystem: 'Docker Desktop' }) ?? '', /host networking/);
+  assert.match(nodePortNotice({ SecurityOptions: ['name=rootless'] }) ?? '', /do not respond/);
 });

@@ -27,3 +27,19 @@ export async function refusalOfEngine(env: NodeJS.ProcessEnv): Promise<string | 
     uidMap: (await readFile('/proc/self/uid_map', 'utf8').catch(ifMissing)) ?? '',
   });
 }
+
+/** The fields of the engine's `/info` that are used here. */
+export interface EngineKind {
+  readonly OperatingSystem?: string;
+  readonly SecurityOptions?: readonly string[] | null;
+}
+
+/** Returns a notice if the host network of the engine's containers is not that of the user's machine. Pure. */
+export function nodePortNotice({ OperatingSystem = '', SecurityOptions }: EngineKind): string | undefined {
+  const instead = 'To forward one, run "./kubelab open svc/NAME".';
+  if (OperatingSystem.includes('Docker Desktop'))
+    return `With Docker Desktop, node ports respond on localhost only if host networking is enabled in its settings. ${instead}`;
+  if (SecurityOptions?.includes('name=rootless'))
+    return `With a rootless engine, node ports do not respond on localhost. ${instead}`;
+  return undefined;
+}

@@ -18,6 +18,9 @@ export interface PublishedPort {
 /** A file in the images folder. The image server keeps it there while any Service has a node port. */
 export const NODE_PORTS_MARKER = 'has-node-ports';
 
+/** The service in `docker-compose.yml` that publishes node ports. It is not a member of the lab. */
+export const COMPOSE_PUBLISHER = 'publisher';
+
 export function publishingOf(plan: LabPlan): Publishing {
   return describeLab(plan).hasPodNetwork ? (plan.publishServices ?? 'none') : 'none';
 }

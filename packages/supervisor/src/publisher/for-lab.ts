@@ -31,3 +31,14 @@ export async function publishLab(
   };
   return new Publisher({ api: new ApiClient(pki, 'members'), server, clock, log }, settings, dial);
 }
+
+/** Starts publishing the node ports of a Compose lab. The engine's network namespace has a route to the nodes. */
+export function publishNodePorts(
+  server: string,
+  pki: string,
+  surroundings: Pick<Surroundings, 'clock' | 'log'>,
+): Publisher {
+  const connection = { ...surroundings, api: new ApiClient(pki, 'members'), server };
+  const settings = { publishing: 'node-ports', reserved: [], mappings: [] } as const;
+  return new Publisher(connection, () => Promise.resolve(settings), dialDirectly);
+}

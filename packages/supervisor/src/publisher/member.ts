@@ -1,20 +1,31 @@
 import { rm } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import type { ComponentOptions } from '@kubelab/component-base';
+import { type ComponentOptions, UsageError } from '@kubelab/component-base';
 import { LabFolder, serveSupervisor } from '@kubelab/lab';
 import { watchDeletion } from '@kubelab/lab/processes';
-import { publishLab } from './for-lab.ts';
+import { publishLab, publishNodePorts } from './for-lab.ts';
 
 const flags = {
-  'lab-folder': { type: 'string', required: true, description: 'the folder of the lab' },
+  'lab-folder': { type: 'string', description: 'the folder of the lab' },
+  server: { type: 'string', description: "under Compose, the API's URL, in place of --lab-folder" },
+  'pki-dir': { type: 'string', default: '/etc/kubelab/pki', description: 'the certificates for --server' },
 } as const;
 
-/** The publisher as a process on the host, for a lab that has no supervisor. It uses the supervisor's socket. */
+/**
+ * The publisher as a process on the host, for a lab that has no supervisor. It uses the supervisor's socket.
+ * Under Compose, it is a container on the host's network instead.
+ */
 export const publisher: ComponentOptions<typeof flags> = {
   name: 'publisher',
   summary: "Serves the node ports and load balancer ports of a lab's Services on loopback.",
   flags,
-  async start({ flags: { 'lab-folder': path }, clock, log, onStop, stop }) {
+  async start({ flags: { 'lab-folder': path, server, 'pki-dir': pki }, clock, log, onStop, stop }) {
+    if (server !== undefined) {
+      const running = publishNodePorts(server, pki, { clock, log });
+      return onStop(() => running.stop());
+    }
+    if (path === undefined) throw new UsageError('--lab-folder or --server is required');
+
     const folder = new LabFolder(basename(path), dirname(path));
     const running = await publishLab(folder, { clock, log });
     if (running === undefined) throw new Error(`${path} has no lab that publishes Services`);

@@ -122,6 +122,8 @@ export class Publisher {
       const key = `${port.service.metadata.uid} ${port.kind} ${port.hostPort}`;
       this.#reported.set(key, port.problem);
       if (before.get(key) === port.problem) continue;
+      const { hostPort, problem } = port;
+      if (problem !== undefined) this.#connection.log.warn('cannot publish a port', { hostPort, problem });
       this.#recordEvent(port).catch((error: unknown) => {
         this.#connection.log.debug('could not record an event', { err: errorMessage(error) });
         this.#reported.delete(key);

@@ -3,10 +3,11 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hasCode } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
-import { failingWith } from '../../run.ts';
 import { type LabPlan, machineName } from '../../core/plan.ts';
+import { COMPOSE_PUBLISHER } from '../../core/publishing.ts';
 import type { LabFolder } from '../../folder/folder.ts';
 import { hasForeignFolder } from '../../folder/owners.ts';
+import { failingWith } from '../../run.ts';
 import type { DriverLab } from '../driver.ts';
 import { docker, NO_SUCH_OBJECT } from './engine.ts';
 import { ensureImage } from './image.ts';
@@ -144,4 +145,13 @@ export async function takeFilesBack({ path }: LabFolder, labImage: string | unde
   const image = labImage ?? (await ensureImage(() => undefined));
   const options = ['--rm', '--network=none', '--security-opt=label=disable', '--volume', `${path}:/lab`];
   await docker('run', ...options, '--entrypoint=chown', image, '-hR', '--reference=/lab', ...parts);
+}
+
+/** Lists the publisher among the containers that `filter` selects. Compose labs from before 0.7.0 have none. */
+export async function publisherContainers(
+  filter: readonly string[],
+  ...options: string[]
+): Promise<string[]> {
+  const own = `label=${COMPOSE_LABELS.service}=${COMPOSE_PUBLISHER}`;
+  return (await docker('ps', '--quiet', ...options, ...filter, '--filter', own)).split('\n').filter(Boolean);
 }
