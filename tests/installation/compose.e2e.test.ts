@@ -272,7 +272,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
       await kubectl('set', 'selector', 'service', 'busy', 'app=web');
       const isReported = async () => /PortNotPublished/.test(await kubectl('describe', 'service', 'busy'));
       await eventually('the Service has an event', isReported, 30_000);
-      assert.match(await composed('logs', 'publisher'), /cannot publish a port.*another program/);
+      assert.match(await composed('logs', 'publisher'), /another program.*cannot publish a port/);
     } finally {
       blocker.close();
     }

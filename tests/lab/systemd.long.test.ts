@@ -102,6 +102,14 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     assert.equal(await ssh('node-2', `python3 -c '${script}'`), 'KubeletConfiguration');
   });
 
+  test("nodes have the tools that courses use, the host's names, and the usual names for pods' interfaces", async () => {
+    const tools = 'netstat ifconfig route arp ping nslookup dig nc wget git vim lsof';
+    assert.equal(await ssh('node-2', `for tool in ${tools}; do hash $tool || echo $tool; done`), '');
+    assert.match(await ssh('node-2', 'netstat -ltnp'), /:10250 .*kubelet/);
+    assert.match(await ssh('node-2', 'ping -c 1 host.minikube.internal'), / 1 received/);
+    assert.match(await ssh('node-2', 'ip link show master cni0'), /: veth[\da-f]+@/);
+  });
+
   test('nodes reach each other with ssh, which accepts only keys', async () => {
     assert.equal(await ssh('node-1', 'ssh node-2 hostname'), 'node-2');
     const { code, stderr } = await lab.kubelab([
@@ -173,6 +181,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     const { stderr } = await lab.kubelab(['start']);
     assert.match(stderr, /Last log lines of scheduler-1.*\n {2}Error: unknown flag: --fast/);
     assert.match(stderr, /scheduler-1 keeps exiting/);
+    assert.match(await lab.ok(['start', 'scheduler-1']), /^scheduler-1 is a static pod, which the kubelet/);
     assert.equal(await ssh('node-1', 'find /var/log/containers -xtype l'), '', 'dangling links');
     const backOff = /"kube-scheduler\\" with CrashLoopBackOff.*Error syncing pod/;
     await eventually('the journal reports the crash loop', async () =>

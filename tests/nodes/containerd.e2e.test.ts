@@ -187,7 +187,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.equal(await maskOf('capable'), ipcLock);
     assert.equal((await maskOf('admin')) & (ipcLock | sysTime), ipcLock);
     const events = await lab.kubectlOk(['get', 'events', '--field-selector=reason=CapabilitiesNotGranted']);
-    assert.match(events, /Warning .*pod\/capable .*: SYS_TIME$/m);
+    assert.match(events, /Warning .*pod\/capable .*: SYS_TIME\. .* clock$/m);
   });
 
   test('an attached container receives EOF on stdin', async () => {

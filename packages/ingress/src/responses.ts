@@ -1,6 +1,6 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { Http2ServerResponse } from 'node:http2';
-import { HOP_BY_HOP } from '@kubelab/component-base/http';
+import { HOP_BY_HOP, http } from '@kubelab/component-base/http';
 import type { Answer } from './forward.ts';
 import type { Response } from './request-facts.ts';
 
@@ -67,8 +67,9 @@ export function say(response: Response, code: number, text: string, headers: Out
 }
 
 export function redirect(response: Response, code: number, location: string): void {
-  writeHead(response, code, { location });
-  response.end();
+  // Without a body, curl would print nothing.
+  writeHead(response, code, { location, 'content-type': 'text/plain; charset=utf-8' });
+  response.end(`${code} ${http.STATUS_CODES[code] ?? 'Redirect'}: ${location}\n`);
 }
 
 /** Calls `writeHead` on an HTTP/1.1 or HTTP/2 response. Both have this method, but with incompatible types. */

@@ -12,9 +12,9 @@ import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
 import { CLOSED } from './core/access.ts';
-import type { ServedListener } from './optional/gateway-api/core/served-listener.ts';
 import type { HttpRules, Route, RouteOptions, RouteTable, Target } from './core/routes.ts';
 import { nodePorts } from './optional/gateway-api/core/node-ports.ts';
+import type { ServedListener } from './optional/gateway-api/core/served-listener.ts';
 import { GatewayPorts } from './optional/gateway-api/ports.ts';
 import { IngressServer } from './server.ts';
 
@@ -289,6 +289,7 @@ suite('ingress server', () => {
     publish();
     const redirected = await ask('shop.test', '/cart?x=1');
     assert.deepEqual([redirected.code, redirected.headers.location], [308, 'https://shop.test/cart?x=1']);
+    assert.equal(redirected.text, '308 Permanent Redirect: https://shop.test/cart?x=1\n');
     const forwarded = await ask('shop.test:6080', '/');
     assert.equal(forwarded.headers.location, 'https://shop.test:6043/');
     const secure = await new Promise<Awaited<ReturnType<typeof answer>>>((resolve, reject) => {

@@ -19,7 +19,8 @@ field() {
 field cniVersion
 state=/run/kubelab-cni
 bridge=cni0
-host_end=v${CNI_CONTAINERID%"${CNI_CONTAINERID#????????????}"}
+# An interface name has at most 15 characters.
+host_end=veth${CNI_CONTAINERID%"${CNI_CONTAINERID#???????????}"}
 
 fail() {
   printf '{"cniVersion":"%s","code":100,"msg":"%s"}\n' "${cniVersion:-0.4.0}" "$1"

@@ -44,7 +44,7 @@ test("a pod gets an address and a route of each family, and its node's MTU", { s
   for (const wanted of [
     /lo: <LOOPBACK,UP/,
     /eth0@\S+ <\S*,UP\S* mtu 1400 /,
-    /va-0123456789@\S+ <\S*,UP\S* mtu 1400 .*master cni0/,
+    /vetha-012345678@\S+ <\S*,UP\S* mtu 1400 .*master cni0/,
     /hairpin on/,
     /default via 10\.244\.3\.1 dev eth0/,
     /default via fd00:3::1 dev eth0/,
@@ -82,5 +82,5 @@ test("the reference plugins accept the plugin's result when they are chained to 
 
   assert.match(output, /eth0@\S+ <\S*> mtu 1300 /);
   // A kernel without the tbf module fails only after bandwidth has found the node's end of the veth pair.
-  assert.match(output, /va-0123456789@.* qdisc tbf |create qdisc: /);
+  assert.match(output, /vetha-012345678@.* qdisc tbf |create qdisc: /);
 });

@@ -57,6 +57,16 @@ export const GAPS: readonly Gap[] = [
   // Pods
   { types: ['Lifecycle'], fields: ['stopSignal'], instead: "the container gets its image's stop signal" },
   {
+    types: ['Capabilities'],
+    fields: ['add'],
+    when: {
+      text: 'for SYS_TIME',
+      matches: (names) => (names as string[]).some((name) => /^(CAP_)?SYS_TIME$/i.test(name)),
+    },
+    instead: 'the container cannot set the clock, which nodes share with your machine',
+    event: 'CapabilitiesNotGranted',
+  },
+  {
     types: ['ResourceRequirements'],
     fields: ['limits'],
     when: {

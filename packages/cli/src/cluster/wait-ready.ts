@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { getCondition, lacksCniPlugin, type Lease, type Node } from '@kubelab/api';
+import { getCondition, type Lease, lacksCniPlugin, type Node } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import type { DriverLab, OpenLab } from '@kubelab/lab';
 import { patchObject, readApiText } from '@kubelab/lab/api';
@@ -10,9 +10,9 @@ import {
   describeMarksChange,
   describeMember,
   listNames,
+  type MemberPlan,
   marksOf,
   marksPatch,
-  type MemberPlan,
   membersOf,
   NODES_MAX,
   stoppingPatch,
@@ -35,6 +35,7 @@ export const READY_MS = 180_000;
  * it.
  */
 const CNI_MS = 20_000;
+const NO_API = 'the API server is not responding yet';
 const NODES_PATH = '/api/v1/nodes';
 const NODE_LEASES_PATH = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
@@ -70,17 +71,20 @@ export async function until(
   const startMs = performance.now();
   let lookedMs = startMs;
   let last = '';
+  let told = '';
   let failure: string | undefined;
   while (performance.now() < startMs + waitMs) {
-    let missing = await check().catch(reasonOf);
+    const missing = await check().catch(reasonOf);
     if (missing === undefined) return;
     if (performance.now() - lookedMs > intervalMs(FAILING_POLL, startMs)) {
       failure = await failing.describe();
       lookedMs = performance.now();
     }
-    if (failure !== undefined) missing = `${missing} (${failure})`;
-    if (missing !== last) tell(missing);
-    last = missing;
+    const cause = failure === undefined ? '' : ` (${failure})`;
+    // The errors of a server that is starting vary and look like failures, so only a timeout shows them.
+    const line = missing.replace(/(?<=is not responding yet): .*/s, '') + cause;
+    if (line !== told) tell(line);
+    [told, last] = [line, missing + cause];
     await delay(intervalMs(POLL, startMs));
   }
   throw new WaitTimeout(`timed out after ${waitMs / 1000} s waiting for ${what}: ${last}`);
@@ -93,7 +97,9 @@ export async function until(
 function reasonOf(error: unknown): string {
   if (error instanceof WaitFailure) throw error;
   const isClosed = (error as NodeJS.ErrnoException).code === 'ECONNRESET';
-  return isClosed ? 'the API server is not responding yet' : errorMessage(error);
+  const message = errorMessage(error);
+  if (isClosed) return NO_API;
+  return /: 50[0-4] /.test(message) ? `${NO_API}: ${message}` : message;
 }
 
 /** Extracts the operating system's error from gRPC's message about a failed connection. */

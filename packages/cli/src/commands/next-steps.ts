@@ -18,18 +18,19 @@ import { hollowNotice } from '../up/hollow-notice.ts';
 const LIKE_HINT =
   'Following a course? "up --like minikube", "--like docker-desktop" or "--like kubeadm" creates the lab that it assumes.';
 
-export async function printStarted(started: StartedLab): Promise<void> {
+export async function printStarted(started: StartedLab, { isMerged = false } = {}): Promise<void> {
   const { plan } = started.lab;
   const { hasControlPlane, cluster } = describeLab(plan);
   if (!hasControlPlane)
     return tell(`${plan.members.map(({ name }) => name).join(', ')} of lab "${cluster}" started`);
-  process.stdout.write(nextSteps(started, await dashboardUrl(started.lab)));
+  process.stdout.write(nextSteps(started, await dashboardUrl(started.lab), isMerged));
   process.stdout.write(asCalled(await hollowNotice(plan)));
 }
 
 function nextSteps(
   { lab: { plan, folder }, tookMs, withoutPlugin }: StartedLab,
   page: string | undefined,
+  isMerged: boolean,
 ): string {
   const name = nameFlag(plan);
   const nodes = membersOf(plan, 'node');
@@ -61,7 +62,9 @@ function nextSteps(
       ...ownApplicationRows(plan),
     ]),
     '',
-    `  export KUBECONFIG=${shellQuote(folder.kubeconfig)}      # or: eval "$(${KUBELAB} env${name})"`,
+    ...(isMerged
+      ? []
+      : [`  export KUBECONFIG=${shellQuote(folder.kubeconfig)}      # or: eval "$(${KUBELAB} env${name})"`]),
     `  ${KUBELAB} stop${name} | start${name} | down${name}`,
     '',
     ...(plan.context === undefined && describeLab(plan).hasContainers ? [LIKE_HINT, ''] : []),
@@ -83,6 +86,7 @@ function ownApplicationRows(plan: LabPlan): [string, string][] {
     rows.push([`docker push localhost:${registry}/web:1`, "push to the lab's registry"]);
   if ((plan.publishServices ?? 'none') !== 'none')
     rows.push(['http://localhost:<node port>/', 'reach a NodePort Service']);
+  if (plan.publishServices === 'all') rows.push(['http://localhost:<port>/', 'reach a LoadBalancer Service']);
   if (web !== undefined && hasAddon(plan, 'ingress'))
     rows.push([`http://<name>.kubelab.localhost:${web}/`, 'reach an Ingress with that host name']);
   return rows;

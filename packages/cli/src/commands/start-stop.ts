@@ -1,5 +1,5 @@
 import { openLab, requireMembers } from '@kubelab/lab';
-import { listNames } from '@kubelab/lab/plan';
+import { describeMember, listNames } from '@kubelab/lab/plan';
 import { expiryProblem } from '../cluster/certificate-expiry.ts';
 import { awaitFinisher } from '../cluster/finisher.ts';
 import { defineCommand } from '../command.ts';
@@ -25,8 +25,19 @@ export const start = defineCommand({
     const members = requireMembers(lab.plan, words);
     const expiring = await expiryProblem(lab);
     if (expiring !== undefined) warn(`warning: ${expiring}`);
+    const { down } = lab.state;
     await startMembers(lab, members, terminalReporter());
-    tell(`${listNames(members.map(({ name }) => name))} started`);
+    // A static pod that was not stopped on request still has its manifest, so there was nothing to start.
+    const left = members.filter(
+      (member) => describeMember(lab.plan, member).runsAs === 'static-pod' && !down.includes(member.name),
+    );
+    const started = members.filter((member) => !left.includes(member));
+    if (started.length > 0) tell(`${listNames(started.map(({ name }) => name))} started`);
+    for (const { name, host } of left)
+      tell(
+        `${name} is a static pod, which the kubelet on ${host} starts. After repeated crashes, it waits up to five minutes. ` +
+          `To see why the pod exits, run "kubelab logs ${name}${nameFlag(lab.plan)}".`,
+      );
   },
 });
 

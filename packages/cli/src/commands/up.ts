@@ -1,11 +1,11 @@
 import { apiAddress, describeLab } from '@kubelab/lab/plan';
-import { type CommandInput, COMMON, defineCommand } from '../command.ts';
+import { COMMON, type CommandInput, defineCommand } from '../command.ts';
 import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { upLab } from '../operations/up.ts';
 import { tell, terminalReporter, warn } from '../terminal.ts';
+import { readConfigFile } from '../up/config-file.ts';
 import { UP_FLAGS } from '../up/flags.ts';
 import { withStartHint } from '../up/rejected-config.ts';
-import { readConfigFile } from '../up/config-file.ts';
 import { printStarted } from './next-steps.ts';
 
 const UP = {
@@ -24,11 +24,11 @@ const UP = {
     const started = await upLab({ name, settings: flags, config, isForTests }, terminalReporter());
     const { plan } = started.lab;
     if (describeLab(plan).getsNodeTools) {
-      const { installOnNodes, NODE_TOOLS } = await import('../kubectl/on-nodes.ts');
-      const problems = await installOnNodes(started.lab, NODE_TOOLS, { consent: flags.yes ? 'yes' : 'ask' });
+      const { installOnNodes, SHELL_TOOLS } = await import('../kubectl/on-nodes.ts');
+      const problems = await installOnNodes(started.lab, SHELL_TOOLS, { consent: flags.yes ? 'yes' : 'ask' });
       for (const problem of problems) warn(`warning: ${problem}`);
     }
-    await printStarted(started);
+    await printStarted(started, { isMerged: flags['merge-kubeconfig'] });
     if (plan.listen !== undefined && plan.listen.address !== '127.0.0.1') {
       const port = apiAddress(plan).split(':').at(-1);
       const places = plan.listen.names.map((name) => `${name}:${port}`).join(', ');

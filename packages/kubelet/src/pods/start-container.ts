@@ -32,18 +32,18 @@ import {
   GRACE_SECONDS_DEFAULT,
   newestByName,
   type PodContainer,
-  podIdentity,
   type PodObject,
   type PodSnapshot,
+  podIdentity,
 } from '../core/types.ts';
 import { textOrEmpty } from '../files.ts';
 import { ImageError } from '../images/image-manager.ts';
 import { fieldContext } from '../machine/node-facts.ts';
 import { unmappedIdProblem } from '../machine/user-namespace.ts';
 import type { Grant } from '../optional/part.ts';
+import { hasOomGroups, killAsGroup } from '../runtime/oom-group.ts';
 import { readInVolume } from '../volumes/read-in-volume.ts';
 import type { VolumePaths } from '../volumes/volume-manager.ts';
-import { hasOomGroups, killAsGroup } from '../runtime/oom-group.ts';
 import { type PodDeps, podText, runtimeFeatures } from './deps.ts';
 import { runHook } from './handlers.ts';
 import { podNamespaces } from './run-sandbox.ts';
@@ -267,7 +267,10 @@ async function withinNode(
   const { name } = action.container.spec;
   if (withheld.length > 0) {
     const message = `Container ${name} was not granted these capabilities, because the node lacks them: ${withheld.join(', ')}`;
-    deps.event(pod, isNamed ? 'Warning' : 'Normal', 'CapabilitiesNotGranted', message, name);
+    const clock = withheld.includes('SYS_TIME')
+      ? ". kubelab withholds SYS_TIME from nodes, because they share your machine's clock"
+      : '';
+    deps.event(pod, isNamed ? 'Warning' : 'Normal', 'CapabilitiesNotGranted', message + clock, name);
   }
   return { ...security, ...lists };
 }

@@ -112,7 +112,8 @@ export async function foundationOf(
   nodes: readonly Node[],
   look: Lookup,
 ): Promise<Subject[]> {
-  if (pods.length === 0) return [];
+  // Without a Ready node, no pod that the user creates next could run.
+  if (pods.length === 0) return nodes.some(isNodeReady) ? [] : nodes.map((node) => subjectOf(NODES, node));
   const used = new Set(pods.map(({ spec }) => spec.nodeName));
   const dns =
     (await look.optional(look.in('kube-system').list<Pod>(PODS, { labelSelector: 'k8s-app=kube-dns' }))) ??

@@ -4,19 +4,19 @@ import { test } from 'node:test';
 import {
   ago,
   app,
+  CRASHED,
   calls,
   cluster,
-  CRASHED,
   declares,
   exit,
   make,
-  node,
   NOW,
+  node,
   ready,
 } from '../../testing/fake-cluster.ts';
 import { diagnose } from '../why/explain.ts';
 import { gather } from '../why/gather.ts';
-import { BUDGETS, DAEMON_SETS, DEPLOYMENTS, EVENTS, NODES } from '../why/kinds.ts';
+import { BUDGETS, DAEMON_SETS, DEPLOYMENTS, EVENTS, NODES, PODS } from '../why/kinds.ts';
 import { renderScan } from './report.ts';
 import { scan } from './scan.ts';
 
@@ -104,6 +104,22 @@ test('a scan says why nothing runs in a namespace', async () => {
   assert.match(await scanned([]), /^healthy[^]*no pods or workloads/);
   assert.doesNotMatch(await scanned([idle]), /no pods or workloads/);
   assert.doesNotMatch(await scanned([], { forbidden: /pods/ }), /no pods or workloads/);
+});
+
+test('an empty namespace is not healthy while no node is Ready', async () => {
+  const text = await scanned([make(NODES, 'up', { status: ready('Unknown') })]);
+  assert.match(text, /^problem[^]*1\. Node up/);
+});
+
+test('a pod that only a control plane node can run gets the toleration', async () => {
+  const key = 'node-role.kubernetes.io/control-plane';
+  const message = '0/1 nodes are available: 1 node(s) had untolerated taint(s).';
+  const conditions = [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message }];
+  const text = await scanned([
+    make(NODES, 'up', { spec: { taints: [{ key, effect: 'NoSchedule' }] }, status: ready('True') }),
+    make(PODS, 'p', { spec: { containers: [] }, status: { phase: 'Pending', conditions } }),
+  ]);
+  assert.ok(text.replace(/\s+/g, ' ').includes(`tolerations: [{key: ${key}, operator: Exists}]`), text);
 });
 
 test('a disruption budget that requires more pods than exist says so', async () => {

@@ -315,10 +315,7 @@ function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): Steps {
   const ofNodes = new Map(
     allowed.flatMap((node) => nodeStep(node, pod) ?? []).map((step) => [step.next, step]),
   );
-  const [
-    first = advise`Change the pod to avoid the scheduler's reasons, or add a node that meets its requirements.`,
-    ...more
-  ] = [
+  const [first = lastStep(allowed, pod), ...more] = [
     ...[...ofNodes.values()].slice(0, STEPS_MAX - 1),
     ...STEPS.filter(([reason]) => reason.test(reasons)).map(([, next]) => ({ next })),
   ].slice(0, STEPS_MAX);
@@ -326,6 +323,14 @@ function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): Steps {
     (all: Steps, step) => advise`${all} ${step.next === VOLUME_REMARK ? '' : 'Or: '}${step}`,
     first,
   );
+}
+
+/** A node that is reserved for a role, such as the control plane, is only suggested if no other node matches. */
+function lastStep(allowed: readonly Node[], pod: Pod): Steps {
+  const keys = allowed.map((node) => blockingTaint(node, pod)?.key ?? '');
+  return keys.length > 0 && keys.every((key) => key.startsWith('node-role.'))
+    ? advise`To run it on such a node, add \`tolerations: [{key: ${keys[0]}, operator: Exists}]\` to the pod's spec.`
+    : advise`Change the pod to avoid the scheduler's reasons, or add a node that meets its requirements.`;
 }
 
 function nodeStep(node: Node, pod: Pod): Steps | undefined {

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { PassThrough } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
 import { realClock } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
@@ -66,6 +68,13 @@ describe('the Docker runtime on a real engine', { skip: skip ?? false }, () => {
   });
   after(async () => {
     await own?.remove();
+  });
+
+  test('an exported image has only its own files, and none of those that Docker adds to a container', async () => {
+    const input = await buffer(await runtime.exportImage('busybox:test'));
+    const names = execFileSync('tar', ['-t'], { input, encoding: 'utf8' });
+    assert.match(names, /^bin\/busybox$/m);
+    assert.doesNotMatch(names, /^(\.dockerenv|dev|proc|sys|etc\/hosts)/m);
   });
 
   test("a pod has a pause container with upstream's naming, and its containers share that network", async () => {

@@ -3,9 +3,9 @@ import { addAbortSignal, type Readable } from 'node:stream';
 import { contentsOf } from '@kubelab/api/image-contents';
 import { harmless } from '@kubelab/component-base/errors';
 import {
-  ignoreNotFound,
   type ImageInfo,
   type ImageTags,
+  ignoreNotFound,
   type OnPullProgress,
   PULL_SILENCE_MS,
   type PullLimits,
@@ -89,7 +89,7 @@ export async function exportImage(engine: Engine, image: string): Promise<Readab
   try {
     const archive = (await call(container.export())) as Readable;
     archive.once('close', remove);
-    return archive;
+    return (await import('./without-init-layer.ts')).withoutInitLayer(archive);
   } catch (error) {
     remove();
     throw error;
