@@ -44,7 +44,8 @@ RUN sh /tmp/install-systemd.sh
 COPY --from=context /sorted/machine/authorities.pem /tmp/
 RUN cat /tmp/authorities.pem >>/etc/ssl/certs/ca-certificates.crt && rm /tmp/authorities.pem /tmp/install-*.sh
 COPY --from=context /kubelab/images/crictl.sh /usr/bin/crictl
-RUN chmod 755 /usr/bin/crictl
+COPY --from=context /kubelab/images/ctr.sh /usr/local/bin/ctr
+RUN chmod 755 /usr/bin/crictl /usr/local/bin/ctr
 
 WORKDIR /kubelab
 COPY --from=dependencies /kubelab ./

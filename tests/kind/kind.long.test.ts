@@ -178,6 +178,9 @@ suite('kind clusters with real containers', { skip, timeout: 900_000 }, () => {
       if (driver === 'docker') await checkCrictl(caller, control, image);
       if (driver === 'docker') await checkKindNetwork(caller, name, lab);
       await checkAddons(caller, control, lab);
+      if (driver === 'docker')
+        await caller.output(`docker exec -i ${control} ctr -n k8s.io images import --digests - <archive.tar
+          ${runPod('imported', archived, control)}; kubectl wait --timeout 2m --for condition=Ready pod/imported`);
       assert.equal(
         await caller.output(`kind export logs -n ${name} logs; test -s logs/members/${worker}.log`),
         'logs\n',

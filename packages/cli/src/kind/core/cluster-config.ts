@@ -1,4 +1,5 @@
 /** Turns kind's configuration, flags and environment into the configuration of a lab. Pure. */
+import { quantityValue } from '@kubelab/api/quantity';
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import {
   DRIVER_NAMES,
@@ -8,6 +9,8 @@ import {
   KIND_WORKLOADS,
   type KindAddon,
   type LabConfig,
+  type NodeSettings,
+  SETTINGS,
 } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
 import { CONTROL_PLANE } from '../../core/node-settings.ts';
@@ -78,12 +81,31 @@ export function clusterConfig(
     addons: extrasOf(env),
     nodes: nodes.map((node, index) => ({
       ...node,
+      ...capacityOf(node),
       name: node.name ?? names[index],
       ...(hasPods && roles[index] === 'control-plane' && { role: 'control-plane' }),
     })),
     notices: notices.filter((notice) => !isWrong(notice)),
   };
   return { cluster, config };
+}
+
+/**
+ * A node of kind has the host's capacity, so a file may reserve more than a node of a lab has. Such a node gets
+ * its usual capacity on top of the reservations, because otherwise no pod with requests would fit.
+ */
+function capacityOf({ kubeletExtraArgs: args = {} }: NodeSettings): Pick<NodeSettings, 'cpu' | 'memory'> {
+  const reservations = [args['system-reserved'], args['kube-reserved']].join(',').split(',');
+  const sizes = Object.entries({ cpu: SETTINGS.nodeCpu, memory: SETTINGS.nodeMemory }).flatMap(
+    ([name, setting]) => {
+      const usual = quantityValue(setting.default) ?? 0;
+      const reserved = reservations
+        .map((pair) => pair.split('=').map((word) => word.trim()))
+        .reduce((sum, [key, value = '']) => sum + (key === name ? (quantityValue(value) ?? 0) : 0), 0);
+      return reserved < usual ? [] : [[name, String(Math.ceil(usual + reserved))] as const];
+    },
+  );
+  return Object.fromEntries(sizes);
 }
 
 function extrasOf(env: NodeJS.ProcessEnv): LabConfig['addons'] {

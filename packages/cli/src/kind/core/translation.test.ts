@@ -139,6 +139,15 @@ suite('translating a kind cluster configuration into a lab', () => {
     }
   });
 
+  test('a node whose reservations exceed its capacity gets room for pods', () => {
+    const capacity = (fields: string) => {
+      const [node] = labOf(`kubeadmConfigPatches: ['{kind: KubeletConfiguration, ${fields}}']`).nodes ?? [];
+      return [node?.cpu, node?.memory];
+    };
+    assert.deepEqual(capacity('systemReserved: {cpu: 1, memory: 6Gi}'), [undefined, `${10 * 2 ** 30}`]);
+    assert.deepEqual(capacity('systemReserved: {cpu: 3}, kubeReserved: {cpu: 1500m}'), ['9', undefined]);
+  });
+
   test('each unsupported setting gets one warning', () => {
     const { notices } = labOf(
       'nodes: [{image: a}, {role: worker, image: a}]',
