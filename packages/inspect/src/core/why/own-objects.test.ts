@@ -60,6 +60,15 @@ test("WHY-4 the addresses in the control plane's commands are not taken for thos
   assert.match(await scanned(app('mine', options)), /Correct the address/);
 });
 
+test("the control plane's connection errors only count if they go on after its first minute", async () => {
+  const pod = (seconds: number) => staticPod({ status: { state: { running: { startedAt: ago(seconds) } } } });
+  const log = [40, 30, 20]
+    .map((seconds) => `${ago(seconds)} failed to reach the API server: timed out\n`)
+    .join('');
+  assert.match(await scanned(pod(50), log), /^Kubernetes reports no problem in namespace kube-system\.\n/);
+  assert.match(await scanned(pod(300), log), /keeps logging errors/);
+});
+
 /** Each row has a fault, a log, and the edit that fixes it in a user's own workload. */
 const FAULTS: readonly (readonly [Options, string, RegExp])[] = [
   [{ status: { ...CRASHED, state: exit(5, { reason: 'OOMKilled' }) } }, '', /Raise `resources/],

@@ -19,6 +19,7 @@ import { EXEC_FORMAT, explainExecFormat } from './image.ts';
 import { POD_METRICS, PODS, SERVICES } from './kinds.ts';
 import { currentErrors, type Errors, quote, readLog, whyLogged } from './logs.ts';
 import { whyNoSpace } from './no-space.ts';
+import { isSystemPod } from './own-objects.ts';
 import { isFlapping, oldest, runMsOf, selecting, START_MS, statusesOf, templateOf } from './pods.ts';
 import { type Known, type Lookup, subjectOf } from './rules.ts';
 import { whySubPath } from './sub-path.ts';
@@ -43,6 +44,7 @@ export interface Programs {
 }
 
 const SERVERS_MAX = 5;
+const UNREACHABLE = /TLS handshake|timed out|connection (refused|reset)|ECONN|failed to reach/;
 
 export async function gatherPrograms(pod: Pod, look: Lookup): Promise<Programs & Pick<Facts, 'awaited'>> {
   const programs: Program[] = [];
@@ -59,7 +61,11 @@ export async function gatherPrograms(pod: Pod, look: Lookup): Promise<Programs &
     const isWorking = status.ready && !hasFailed;
     // A container that is ready again after a restart may have new errors.
     const latest = status.ready && hasFailed ? await readLog(pod, status, false, look) : lines;
-    const errors = status.ready ? currentErrors(latest, status, look.nowMs) : undefined;
+    // The cluster's own pods start together, so at first they cannot reach each other.
+    const isOfStart = ({ text, ms }: (typeof lines)[number]) =>
+      isSystemPod(pod) && runMsOf(status, ms) < START_MS && UNREACHABLE.test(text);
+    const telling = latest.filter((line) => !isOfStart(line));
+    const errors = status.ready ? currentErrors(telling, status, look.nowMs) : undefined;
     const isCurrent = errors !== undefined && isWarning(errors.found);
     const addresses = await look.optional(
       checkAddresses(pod, container, [...(isWorking ? [] : log), ...(isCurrent ? errors.lines : [])], look),
