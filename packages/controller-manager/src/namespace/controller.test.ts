@@ -122,3 +122,30 @@ test('NS-1 objects of a kind without deletecollection are deleted one by one, an
     [[], ['default']],
   );
 });
+
+test('the default ServiceAccount and kube-root-ca.crt come back if they are deleted before a watch has reported them', async (t) => {
+  const { client, quiet, pass, stop } = await startHarness(
+    (deps) => [serviceAccountController(deps), rootCaPublisher(deps, { rootCa: 'PEM' })],
+    {},
+  );
+  t.after(stop);
+  const count = () => client.objects(ServiceAccount).length + client.objects(ConfigMap).length;
+  let isBroken = true;
+  client.intercept(({ verb, resource }) =>
+    isBroken && verb !== 'create' && verb !== 'delete' && resource !== 'namespaces'
+      ? errors.serviceUnavailable('the watch is broken')
+      : undefined,
+  );
+  client.dropWatches();
+  client.seed(Namespace, { metadata: { name: 'shop' }, spec: {} });
+  await pass(5000);
+  assert.equal(count(), 2);
+
+  await client.delete(ServiceAccount, { namespace: 'shop', name: 'default' });
+  await client.delete(ConfigMap, { namespace: 'shop', name: 'kube-root-ca.crt' });
+  client.forgetHistory();
+  isBroken = false;
+  await quiet();
+  await pass(60_000);
+  assert.equal(count(), 2);
+});

@@ -4,7 +4,7 @@
  */
 import { ConfigMap, isStatus, Namespace } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
-import { enqueueSelf, onAny } from '../shared/watching.ts';
+import { enqueueSelf, onAny, UNTIL_CACHED } from '../shared/watching.ts';
 import { isNamespaceTerminating } from '../shared/writes.ts';
 
 const NAME = 'kube-root-ca.crt';
@@ -37,7 +37,7 @@ export function rootCaPublisher(
       } catch (error) {
         if (!isStatus(error, 'AlreadyExists', 'NotFound') && !isNamespaceTerminating(error)) throw error;
       }
-      return done;
+      return UNTIL_CACHED;
     },
   };
 }

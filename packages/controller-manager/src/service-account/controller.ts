@@ -4,7 +4,7 @@
  */
 import { isStatus, Namespace, ServiceAccount } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
-import { enqueueSelf } from '../shared/watching.ts';
+import { enqueueSelf, UNTIL_CACHED } from '../shared/watching.ts';
 import { isNamespaceTerminating } from '../shared/writes.ts';
 
 const DEFAULT = 'default';
@@ -29,7 +29,7 @@ export function serviceAccountController({ client, informers }: ControllerDeps):
       } catch (error) {
         if (!isStatus(error, 'AlreadyExists') && !isNamespaceTerminating(error)) throw error;
       }
-      return done;
+      return UNTIL_CACHED;
     },
   };
 }

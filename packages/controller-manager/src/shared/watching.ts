@@ -70,3 +70,9 @@ export function onOwned<T extends KubeObject, O extends KubeObject>(
     onDelete: wake,
   });
 }
+
+/**
+ * The result of a reconcile that has created an object. If the object is deleted again while the watch is broken,
+ * no event ever reports it, so the key is checked again later.
+ */
+export const UNTIL_CACHED = { requeueAfterMs: 10_000 } as const;
