@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import type { TestLab } from '../../tests/support/lab.ts';
 import type { Measure, Row } from '../core/measure.ts';
 import { sum } from '../core/stats.ts';
 import { startLab } from '../support/bench-lab.ts';
@@ -8,6 +9,8 @@ import { cpuSeconds, pssMegabytes } from '@kubelab/component-base/processes';
 
 const SETTLE_S = 15;
 const WINDOW_S = 20;
+const HOUR_S = 3600;
+const DEMO_MS = 300_000;
 const MEMORY_MB = 680;
 const CPU_PERCENT = 3;
 
@@ -24,14 +27,33 @@ export const idle: Measure = {
     const { lab, driver } = await startLab(context, bestDriver(context.drivers));
     context.tell(`waiting ${SETTLE_S} s for the lab to settle, then measuring for ${WINDOW_S} s`);
     await delay(SETTLE_S * 1000);
-    const samples = await sampleAll(await labProcesses(lab));
-    const ours = samples.filter(({ isOurs }) => isOurs);
-    const rows = [...Map.groupBy(ours, ({ component }) => component)].map(([component, own]) =>
-      componentRow(component, own),
-    );
-    return [...rows, ...totals(ours, driver), ...engineRows(samples.filter(({ isOurs }) => !isOurs))];
+    return await rowsOf(lab, driver);
   },
 };
+
+/** Like `idle`, but for a lab that has run the demo for a long time. */
+export const hour: Measure = {
+  name: 'hour',
+  summary: 'memory and CPU of a lab that has run the demo for an hour',
+  isOnlyByName: true,
+  async run(context) {
+    const seconds = Number(process.env['BENCH_REST_SECONDS'] ?? HOUR_S);
+    const { lab, driver } = await startLab(context, bestDriver(context.drivers));
+    await lab.ok(['demo'], { timeoutMs: DEMO_MS });
+    context.tell(`running the demo for ${seconds} s`);
+    await delay(seconds * 1000);
+    return await rowsOf(lab, driver);
+  },
+};
+
+async function rowsOf(lab: TestLab, driver: string): Promise<Row[]> {
+  const samples = await sampleAll(await labProcesses(lab));
+  const ours = samples.filter(({ isOurs }) => isOurs);
+  const rows = [...Map.groupBy(ours, ({ component }) => component)].map(([component, own]) =>
+    componentRow(component, own),
+  );
+  return [...rows, ...totals(ours, driver), ...engineRows(samples.filter(({ isOurs }) => !isOurs))];
+}
 
 async function sampleAll(processes: readonly LabProcess[]): Promise<Sample[]> {
   const before = new Map<number, number>();

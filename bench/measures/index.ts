@@ -4,7 +4,7 @@ import { beside } from './beside.ts';
 import { crashtest } from './crashtest.ts';
 import { growth } from './growth.ts';
 import { heal } from './heal.ts';
-import { idle } from './idle.ts';
+import { hour, idle } from './idle.ts';
 import { leader } from './leader.ts';
 import { lesson } from './lesson.ts';
 import { light } from './light.ts';
@@ -18,12 +18,14 @@ import { services } from './services.ts';
 import { shapes } from './shapes.ts';
 import { apps, thousand } from './thousand.ts';
 import { trace } from './trace.ts';
+import { whole } from './whole.ts';
 import { why } from './why.ts';
 
 /** All benchmarks, in the order in which they run. */
 export const measures: readonly Measure[] = [
   ready,
   idle,
+  hour,
   light,
   growth,
   podStart,
@@ -40,6 +42,7 @@ export const measures: readonly Measure[] = [
   trace,
   why,
   beside,
+  whole,
   shapes,
   thousand,
   apps,
