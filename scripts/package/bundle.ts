@@ -20,7 +20,7 @@ const NEVER_BUNDLED = /^(node:|dockerode$|bufferutil$|utf-8-validate$)/;
 /** Matches a reference to the script of a worker thread or a helper process. Each such script must be bundled as a separate file. */
 const WORKER = /new URL\('\.\/([\w-]+)\.ts', import\.meta\.url\)/g;
 
-/** Stands for `v8-flags.ts`, which the loader provides. */
+/** The module ID of `v8-flags.ts` in a bundle. The loader provides this module. */
 const V8_FLAGS = 'loader:v8-flags';
 /** A bundled main file must not start its program, and CommonJS has no top-level `await`. */
 const STARTS_PROGRAM = /^if \(import\.meta\.main\) await .*$/gm;

@@ -115,7 +115,7 @@ class Loader {
 
     for (const { name, sourceSum, script, runs } of files) {
       const data = withInitialV8Flags(() => script.createCachedData());
-      // Another process may have saved more functions in the meantime, such as the leader of a standby.
+      // Another process may have saved more functions by now. For example, a leader runs more than a standby.
       const saved = cache.read(name, sourceSum);
       const hasMore = saved === undefined || saved.runs < runs || data.length > saved.data.length;
       if (hasMore || script.cachedDataRejected === true)

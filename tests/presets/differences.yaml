@@ -64,7 +64,7 @@
 
 - in: [minikube, kind]
   what: The node has none of kubeadm's manifests, certificates, kubeconfigs and kubelet files
-  why: The control plane runs outside the nodes, which is faster. Its pods only represent it, and reserve the same resources
+  why: The control plane runs outside the nodes, which is faster. Its pods are placeholders with the same resource requests
   missing: ['file *']
 
 - in: [minikube]

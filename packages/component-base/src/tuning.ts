@@ -33,7 +33,7 @@ const STARTUP_MS = 10_000;
 
 /**
  * Raises the number of calls after which V8 optimizes a function, for the first seconds of the process. Most
- * code that a start runs often is not needed again, so optimizing it would waste time and memory.
+ * code that is hot during startup is not needed again, so optimizing it would waste time and memory.
  */
 export function optimizeLater(): void {
   const counts = [

@@ -245,7 +245,8 @@ export const kubeletFlags = {
     type: 'duration',
     default: 300_000,
     description:
-      'cancel a pull by Docker or the image cache that receives nothing for this long; doubled for each retry; 0 means a day',
+      'cancel an image pull if it receives no data for this long. The timeout doubles on each retry, and 0 means 24 hours. ' +
+      'Applies to pulls by Docker and by the image cache',
   },
   'image-credential-provider-config': {
     type: 'string',
@@ -276,8 +277,8 @@ export const kubeletFlags = {
     type: 'string',
     default: 'registry',
     description:
-      "how the host's images are used: registry (as the pull policy says), shared (by every new container) " +
-      'or fallback (never in place of an image that was built on or loaded into the node)',
+      "when an image on the host replaces the node's copy. registry: only if the pull policy is Always. " +
+      'shared: whenever a container starts. fallback: like registry, but the node keeps an image that you built on it or loaded',
   },
   'images-dir': {
     type: 'string',

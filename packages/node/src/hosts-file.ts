@@ -14,7 +14,8 @@ export async function addHostNames(): Promise<void> {
   const line = `${address}\t${HOST_NAMES.join(' ')}\n`;
   const text = (await readFile(HOSTS, 'utf8').catch(ifMissing)) ?? '';
   if (text.includes(line)) return;
-  // The engine rewrites a container's file at each start. A changed file on a `netns` node would hide the host's for good.
+  // In a container, appending is safe, because the engine rewrites the file at each start. On a `netns` node,
+  // a modified file would hide the host's file permanently, so a copy is mounted over it.
   if (isInImage()) return writeFile(HOSTS, `\n${line}`, { flag: 'a' });
 
   await writeFile(OWN_COPY, line + text);

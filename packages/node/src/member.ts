@@ -54,7 +54,7 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     if (flags.runtime === 'hollow') return keep(kubeletCommand(flags, own));
     if (flags['registry-forward'] !== undefined && !flags['prepare-only'])
       onStop(await forwardRegistry(flags['registry-forward'], log));
-    // This takes a moment offline, so the node does not wait for it.
+    // The lookup is slow when the machine is offline, so the node does not wait for it.
     const nameHost = () =>
       addHostNames().catch((err: unknown) => log.warn("could not add the host's names", { err }));
     // systemd runs the kubelet and the container runtime. This process runs as another unit, and handles everything else.

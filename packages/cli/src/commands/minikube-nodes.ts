@@ -57,7 +57,7 @@ export const NODE_HANDLERS: Handlers<Names | `node ${'add' | 'list' | 'start' | 
 
   async logs({ profile, flags }) {
     const lab = await openProfile(profile);
-    // Up to version 0.6, -n selected the node.
+    // Up to version 0.6, -n selected the node, so a value that is not a number is still a node name.
     const length = /^\d+$/.test(flags.length ?? '') ? Number(flags.length) : undefined;
     const node = nodeOf(lab, flags.node ?? (length === undefined ? flags.length : undefined));
     if (flags.follow === true && flags.file)

@@ -30,7 +30,7 @@ interface Entry {
   };
 }
 export type EntryNames = Readonly<Record<'cluster' | 'user' | 'context', string>>;
-/** One string names all three entries. */
+/** A single string is used as the name of all three entries. */
 type Names = string | EntryNames;
 export type Kubeconfig = { readonly [CURRENT]?: string } & { readonly [list in ListName]?: readonly Entry[] };
 

@@ -40,7 +40,7 @@ export async function mergeIntoKubeconfig(lab: DriverLab, options?: ContextOptio
   return names.context;
 }
 
-/** Entries that were merged earlier keep their names. Otherwise the best names that are free are chosen. */
+/** Entries that were merged earlier keep their names. New entries get the first of `wantedNames` that is free. */
 async function chooseNames(plan: LabPlan, own: Kubeconfig, path: string): Promise<EntryNames> {
   const { isNameTaken } = await import('./kubeconfig-text.ts');
   const [merged] = await ownNames(plan, await savedText(path), path);
@@ -56,7 +56,7 @@ async function chooseNames(plan: LabPlan, own: Kubeconfig, path: string): Promis
   return allNamed(contextName(plan));
 }
 
-/** Returns the names for the lab's `context` setting, the best first. kubeadm names a context `USER@CLUSTER`. */
+/** Returns the entry names for the lab's `context`, in order of preference. kubeadm uses `USER@CLUSTER`. */
 function wantedNames({ context }: LabPlan): EntryNames[] {
   if (context === undefined) return [];
   const [user = context, cluster] = context.split('@');

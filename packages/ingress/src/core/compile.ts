@@ -154,7 +154,7 @@ export function isOurs(
     : own.some(({ metadata }) => metadata.name === name);
 }
 
-/** Returns the address that the Ingress's class prescribes, as the class of minikube's add-on does. */
+/** Returns the address in an annotation of the Ingress's class. minikube's add-on sets this annotation. */
 export function classAddressOf(
   ingress: DeepReadonly<Ingress>,
   classes: readonly DeepReadonly<IngressClass>[],

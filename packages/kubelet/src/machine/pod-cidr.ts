@@ -9,7 +9,7 @@ export class PodCidrFile {
   readonly #path: string | undefined;
   #cidr: string | undefined;
   readonly #stored = new AbortController();
-  /** Aborted when a new value is stored. On a node's first start, the engine starts then. */
+  /** Aborted when a new value is stored. On a new node, the container engine starts at that point. */
   readonly stored = this.#stored.signal;
 
   constructor(path: string | undefined) {

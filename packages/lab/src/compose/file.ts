@@ -130,7 +130,7 @@ function publisherService(): Service {
     userns_mode: 'host',
     restart: 'unless-stopped',
     cap_drop: ['ALL'],
-    // The key belongs to the user.
+    // Needed to read the private key, which the host's user owns.
     cap_add: ['DAC_OVERRIDE'],
     security_opt: [WITHOUT_SELINUX_LABEL],
     logging: { driver: 'json-file', options: { ...LOG_LIMITS } },

@@ -15,7 +15,7 @@ export const STOPPING = { key: 'kubelab.dev/stopping', effect: 'NoSchedule' };
 export interface NodeMarks extends Pick<NodeSettings, 'labels' | 'taints'> {
   /** Only set for the nodes of a kind cluster. Nodes with a provider ID get no worker role label, because kind does not set one. */
   readonly providerId?: string | undefined;
-  /** True if a node without a role label keeps it that way, as with kubeadm. */
+  /** True if the node gets no default role label, as with kubeadm. */
   readonly hasNoDefaultRole?: true;
 }
 

@@ -80,11 +80,11 @@ async function gatewaysInstalled(copy: StoreCopy): Promise<void> {
 }
 
 /**
- * Reads the objects once the controllers have stopped changing them. A write that followed the save would be a
- * difference for the first reset.
+ * Reads the objects once the controllers have stopped changing them. Otherwise the first reset would
+ * have to undo the writes that followed the save.
  */
 async function settledObjects(copy: StoreCopy): Promise<Objects> {
-  // The time that the start has taken shows how slow the machine is.
+  // A slow startup indicates a slow machine, which needs a longer quiet period.
   const quietMs = Math.min(Math.max(QUIET.minMs, performance.now() * QUIET.share), QUIET.maxMs);
   const untilMs = performance.now() + SETTLE_MS;
 

@@ -7,7 +7,10 @@ import { publishLab, publishNodePorts } from './for-lab.ts';
 
 const flags = {
   'lab-folder': { type: 'string', description: 'the folder of the lab' },
-  server: { type: 'string', description: "under Compose, the API's URL, in place of --lab-folder" },
+  server: {
+    type: 'string',
+    description: 'the URL of the API server; Compose uses it instead of --lab-folder',
+  },
   'pki-dir': { type: 'string', default: '/etc/kubelab/pki', description: 'the certificates for --server' },
 } as const;
 

@@ -69,7 +69,7 @@ function ingressObjects(hasPodNetwork: boolean, address: string): AddonObject[] 
       metadata: { name: 'ingress-nginx-admission', labels: BOOTSTRAPPED },
     }),
     typed(Service, { metadata: metadata(NGINX), spec: { type: 'NodePort', selector: NGINX.labels, ports } }),
-    // The controller listens on the node's address. That of a hollow node cannot be an endpoint.
+    // The controller listens on the node's address. A hollow node's address is not valid as an endpoint.
     deployment(NGINX, { ...spec, hostNetwork: hasPodNetwork }),
   ];
 }

@@ -91,8 +91,8 @@ export function clusterConfig(
 }
 
 /**
- * A node of kind has the host's capacity, so a file may reserve more than a node of a lab has. Such a node gets
- * its usual capacity on top of the reservations, because otherwise no pod with requests would fit.
+ * A real kind node has the host's capacity, so a kind configuration may reserve more than a lab's node has.
+ * The reservations are then added to the node's capacity, because otherwise no pod with requests would fit.
  */
 function capacityOf({ kubeletExtraArgs: args = {} }: NodeSettings): Pick<NodeSettings, 'cpu' | 'memory'> {
   const reservations = [args['system-reserved'], args['kube-reserved']].join(',').split(',');

@@ -8,10 +8,10 @@ export const BUILT_IN: ReadonlyMap<string, string> = new Map([
   ['default-storageclass', 'the default StorageClass is "standard"'],
   [
     'ingress',
-    `kubelab's controller serves the class "nginx", and the pod in ingress-nginx only represents it`,
+    `kubelab's controller serves the class "nginx", and the pod in ingress-nginx is only a placeholder`,
   ],
   ['metallb', 'load balancers get their addresses without any configuration'],
-  ['metrics-server', 'the API server collects the metrics, and the metrics-server pod only represents it'],
+  ['metrics-server', 'the API server collects the metrics, and the metrics-server pod is only a placeholder'],
   ['storage-provisioner', 'claims are provisioned without a provisioner pod'],
 ]);
 

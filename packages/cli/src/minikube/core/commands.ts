@@ -15,7 +15,7 @@ const GLOBAL_FLAGS = {
   profile: text('the name of the cluster (default $MINIKUBE_PROFILE, or "minikube")', 'p'),
 } as const;
 
-const progress = text('json to print the progress as CloudEvents', 'o');
+const progress = text('use json to print the progress as CloudEvents', 'o');
 
 const START_FLAGS = {
   addons: list('add-ons to enable; those that are not built in cause a warning'),
@@ -43,7 +43,7 @@ const START_FLAGS = {
   output: progress,
   ports: list('ports of the first node to publish, as [ADDRESS:]HOST_PORT:NODE_PORT'),
   'registry-mirror': list('mirrors of Docker Hub'),
-  'service-cluster-ip-range': text('the network for the addresses of Services'),
+  'service-cluster-ip-range': text('the CIDR range for Service cluster IPs'),
   'wait-timeout': { type: 'duration', description: 'how long to wait for each part of the cluster' },
   mount: hidden(toggle('')),
   'vm-driver': hidden(text('')),
@@ -117,7 +117,7 @@ const COMMANDS = {
     flags: {
       node: text('the node (default: the first)'),
       follow: toggle('keep printing new lines', 'f'),
-      length: text('print only this many of the last lines', 'n'),
+      length: text('print only this many lines from the end of the log', 'n'),
       file: text('write the log to this file'),
     },
   },
@@ -132,7 +132,7 @@ const COMMANDS = {
     },
   },
   'image load': {
-    summary: "Loads archives, images of the host's engine, or else images of a registry",
+    summary: "Loads images from archives, the host's engine or a registry",
     flags: {
       daemon: toggle("use only the host's engine"),
       remote: toggle('use only the registry'),
@@ -156,15 +156,15 @@ const COMMANDS = {
     words: 'PATH',
   },
   'image ls': {
-    summary: 'Lists the images of the nodes',
+    summary: 'Lists the images on the nodes',
     flags: { format: text('short, table, json or yaml') },
   },
   'image rm': { summary: 'Removes images from the nodes', flags: {}, words: 'IMAGE...' },
   'image pull': { summary: 'Pulls images on the nodes', flags: {}, words: 'IMAGE...' },
   'image push': { summary: 'Pushes images from the first node', flags: {}, words: 'IMAGE...' },
-  'image tag': { summary: 'Gives an image on the nodes another name', flags: {}, words: 'IMAGE TARGET' },
+  'image tag': { summary: 'Adds a tag to an image on the nodes', flags: {}, words: 'IMAGE TARGET' },
   'image save': {
-    summary: 'Writes an image of the first node to a file, or to -',
+    summary: 'Saves an image from the first node to a file, or to stdout with -',
     flags: {},
     words: 'IMAGE FILE',
   },

@@ -2,13 +2,13 @@
 import type { Tool } from '../../stand-in/core/command-line.ts';
 import { accepted, ignored, rejected } from '../../stand-in/core/decisions.ts';
 
-const USE_SSH = 'the nodes have no SSH server: use "minikube ssh" and "minikube cp"';
+const USE_SSH = 'the nodes have no SSH server, so use "minikube ssh" and "minikube cp"';
 const USE_ADDONS = 'use "minikube addons list" to see what is built in';
 
 export const REJECTED_COMMANDS: Tool['rejected'] = {
   'addons configure':
     'skip this step for metallb, which needs no addresses. For a registry, create an imagePullSecret',
-  'addons images': `built-in add-ons have no images: ${USE_ADDONS}`,
+  'addons images': `built-in add-ons have no images, so ${USE_ADDONS}`,
   'addons open': 'use "minikube dashboard" or "minikube service"',
   'cache list': 'use "minikube image ls"',
   'cache reload': 'use "minikube image load" with the names of the images',
@@ -31,13 +31,13 @@ const KEEPS_FAILED = ignored(
 );
 const NO_SSH = accepted('native-ssh=true', 'kubelab reaches the nodes without SSH');
 
-/** The key '' has the flags that every command accepts. */
+/** The empty key lists the flags that every command accepts. */
 export const DECISIONS: Tool['decisions'] = {
   '': [
     accepted(
       `v/v= vmodule= alsologtostderr logtostderr=true stderrthreshold= add_dir_header one_output skip_headers
        skip_log_headers log_backtrace_at= log_file_max_size= user= skip-audit`,
-      'the commands have no debug log or audit log to tune',
+      'the commands have no debug log or audit log to configure',
     ),
     ignored(
       'log_dir= log_file=',
@@ -49,10 +49,7 @@ export const DECISIONS: Tool['decisions'] = {
   start: [
     accepted('wait=', 'the command always waits until the whole cluster is ready'),
     accepted('embed-certs', 'the kubeconfig always contains the certificates'),
-    accepted(
-      'force interactive=true',
-      'root may start a cluster, and questions are asked only on a terminal',
-    ),
+    accepted('force interactive=true', 'kubelab allows running as root, and prompts only in a terminal'),
     accepted('network-plugin= enable-default-cni', 'the nodes always use CNI'),
     accepted('auto-update-drivers=true cache-images=true preload=true preload-source=', NO_DOWNLOADS),
     accepted('disable-coredns-log', 'the DNS server logs no queries by default'),
@@ -84,7 +81,7 @@ export const DECISIONS: Tool['decisions'] = {
     ignored('disable-metrics', 'to turn off the metrics API, run "minikube addons disable metrics-server"'),
     ignored('auto-pause-interval= disable-optimizations trace=', 'kubelab has no such feature'),
     KEEPS_FAILED,
-    rejected('g/gpus= kvm-gpu', 'omit the flag: pods cannot use GPUs'),
+    rejected('g/gpus= kvm-gpu', 'omit the flag, because pods cannot use GPUs'),
     rejected('extra-disks=0', 'omit the flag, and use PersistentVolumeClaims for storage'),
     rejected('nfs-share=', 'use --mount-string HOST_PATH:NODE_PATH'),
     rejected('no-kubernetes', 'omit the flag. "minikube docker-env" also works while Kubernetes runs'),
@@ -124,7 +121,7 @@ export const DECISIONS: Tool['decisions'] = {
   ],
   logs: [
     rejected('problems', 'use "kubelab why -A" with the --name that "minikube profile list" shows as LAB'),
-    rejected('audit last-start-only', 'omit the flag: kubelab keeps no log of its commands'),
+    rejected('audit last-start-only', 'omit the flag, because kubelab keeps no log of its commands'),
   ],
   kubectl: [ignored('ssh', 'kubectl runs on this machine')],
   'docker-env': [
@@ -142,7 +139,7 @@ export const DECISIONS: Tool['decisions'] = {
   ],
   'node start': [KEEPS_FAILED],
   'profile list': [
-    accepted('l/light', 'the status is always quick to read'),
+    accepted('l/light', 'the status check is always fast'),
     ignored('d/detailed', 'use "minikube node list" for the addresses'),
   ],
   version: [ignored('components', 'use "kubectl get nodes -o wide" for the versions on the nodes')],

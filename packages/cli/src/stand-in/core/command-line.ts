@@ -23,7 +23,7 @@ export interface Tool {
   readonly globalFlags: FlagSpecs;
   /** The flags of the tool without a command. */
   readonly rootFlags: FlagSpecs;
-  /** The command that each other name stands for. */
+  /** Maps each alias to its command. */
   readonly aliases: Readonly<Record<string, string>>;
   /** The advice for each command of the real tool that is not supported. It also covers the subcommands. */
   readonly rejected: Readonly<Record<string, string>>;

@@ -87,7 +87,10 @@ test("WHY-4 an edit is suggested for a user's workload, but not for one that is 
   for (const [options, log, edit] of FAULTS) {
     assert.match(await scanned([...app('coredns', { replicas: 1, ...options }), PROBE], log), edit);
     const text = await scanned([...coredns(options), PROBE], log);
-    assert.match(text, /Next: Deployment coredns is as kubelab created it, so do not edit it/);
+    assert.match(
+      text,
+      /Next: Deployment coredns has not changed since kubelab created it, so do not edit it/,
+    );
     assert.doesNotMatch(text, edit);
   }
 });
@@ -121,6 +124,6 @@ test('WHY-4 the selector of kube-dns is not blamed if its pods have been deleted
     ),
     make(SLICES, 'dns', { endpoints: [] }),
   ];
-  assert.match(await scanned(dns(ago(900))), /Service kube-dns is as kubelab created it/);
+  assert.match(await scanned(dns(ago(900))), /Service kube-dns has not changed since kubelab created it/);
   assert.match(await scanned(dns(ago(200))), /If you have not edited it/);
 });

@@ -82,7 +82,7 @@ export function withoutOwnEdits(facts: Facts, found: Explanation): Explanation {
     .filter(({ action }) => OF_OTHER_OBJECTS.has(action))
     .reduce(
       (all: Steps, each) => advise`${all} A possible fix is ${each}.`,
-      advise`${origin.name} is as kubelab created it, so do not edit it. Instead, ${elsewhere}`,
+      advise`${origin.name} has not changed since kubelab created it, so do not edit it. Instead, ${elsewhere}`,
     );
   return { ...found, ...steps };
 }
