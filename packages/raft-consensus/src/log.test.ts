@@ -125,3 +125,11 @@ test('a log slice has as many entries as fit in the size limit, but always at le
   assert.equal(log.slice(2, 3, 10).length, 2);
   assert.equal(log.slice(2, 3, 9).length, 1);
 });
+
+test('a configuration change that a new leader has overwritten does not keep the member from campaigning', () => {
+  const log = logOf([1]);
+  log.follow(1, [{ ...entryOf(2, 1), type: 'conf-change' }]);
+  log.follow(1, [entryOf(2, 2)]);
+  log.commitTo(2);
+  assert.equal(log.hasUnappliedConf(), false);
+});

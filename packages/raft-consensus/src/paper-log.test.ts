@@ -348,3 +348,13 @@ test("if a torn write leaves the log's term ahead of the hard state, the member 
   const lone = new SingleMember({ logTerms: [1, 3], hardState: { term: 2, vote: '2' } });
   assert.deepEqual([lone.raft.status().term, lone.raft.status().vote], [3, undefined]);
 });
+
+test('§7 a follower that receives a snapshot knows its sender as the leader, and restarts its election timer', () => {
+  const lone = new SingleMember({ ...bare, electionTicks: 10, hardState: { term: 1 } });
+  const snapshot = { metadata: { index: 5, term: 1, conf: confOf(['1', '2', '3']) } };
+  lone.ticks(9);
+  lone.step({ type: 'snapshot', from: '2', term: 1, snapshot });
+  lone.settle();
+  lone.ticks(9);
+  assert.deepEqual([roleOf(lone), lone.raft.status().leader], ['follower', '2']);
+});

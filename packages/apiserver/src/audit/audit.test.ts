@@ -254,3 +254,18 @@ test('the audit webhook receives events in batches, and failed batches are retri
     lists.flatMap(({ items }) => items.map(({ responseStatus }) => responseStatus?.reason));
   await eventually('a refusal in protobuf is told too', () => reasons().includes('NotFound'), 30_000);
 });
+
+test('--audit-log-maxage deletes only the backups that are older than that many days', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-audit-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const clock = new FakeClock();
+  const log = new LogFile({ path: join(folder, 'audit.log'), maxSize: 1, maxBackups: 0, maxAge: 2 }, clock);
+  for (let day = 1; day <= 5; day++) {
+    log.write('x'.repeat(700_000));
+    await clock.advance(86_400_000);
+  }
+  log.close();
+
+  const days = (await readdir(folder)).flatMap((name) => /^audit-2026-01-(\d\d)/.exec(name)?.[1] ?? []);
+  assert.deepEqual(days.toSorted(), ['03', '04', '05']);
+});

@@ -76,3 +76,17 @@ for (const [failurePolicy, onFailure] of [
       onFailure,
     ]);
   });
+
+test('an allowed and a denied request are each remembered for their own time', async (t) => {
+  const codesOf = await start(t, (file) => ({
+    'authorization-mode': 'Webhook',
+    'authorization-webhook-config-file': file,
+    'authorization-webhook-cache-authorized-ttl': '0',
+    'authorization-webhook-cache-unauthorized-ttl': '1h',
+  }));
+  assert.deepEqual(await codesOf('allowed', 'silent'), [200, 403]);
+
+  t.mock.property(STATUS, 'allowed', {});
+  t.mock.property(STATUS, 'silent', { allowed: true });
+  assert.deepEqual(await codesOf('allowed', 'silent'), [403, 403]);
+});

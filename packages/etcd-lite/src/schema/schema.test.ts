@@ -13,7 +13,7 @@ import { hashKv } from '../core/mvcc/hash-kv.ts';
 import { MvccStore } from '../core/mvcc/mvcc-store.ts';
 import type { State } from '../core/state-machine.ts';
 import { MemoryDisk } from '../testing/memory-disk.ts';
-import { BUCKETS, keyValueCodec, META_KEYS, uint64 } from './buckets.ts';
+import { BUCKETS, keyValueCodec, leaseCodec, META_KEYS, uint64 } from './buckets.ts';
 import { exportState } from './export.ts';
 import { importState } from './import.ts';
 
@@ -232,6 +232,7 @@ describe("etcd's database", () => {
         /a key-value record without a key/,
       ],
       [BUCKETS.lease, uint64(1), Buffer.alloc(0), /a lease with a missing or duplicate id/],
+      [BUCKETS.lease, uint64(1), leaseCodec.encode({ ID: 1, TTL: -1 }), /a lease with an invalid TTL/],
       [
         BUCKETS.meta,
         Buffer.from(META_KEYS.finishedCompact),

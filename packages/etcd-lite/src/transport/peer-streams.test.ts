@@ -6,6 +6,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { GrpcServer } from '@kubelab/rpc';
 import type { Message } from 'raft-consensus';
 import { MemoryDisk } from '../testing/memory-disk.ts';
+import { RAFT_PATH, RAFT_PROTOCOL } from './peer-link.ts';
 import { PeerListener } from './peer-listener.ts';
 import type { PeerServiceOptions } from './peer-types.ts';
 import { PeerStreams } from './peer-streams.ts';
@@ -197,4 +198,19 @@ test('upgrade requests for another path or protocol are rejected', async (t) => 
     asking.on('error', response.reject).end();
     assert.equal(await response.promise, 404);
   }
+});
+
+test('a member is told that it was removed only if it was, and not when it has dialled another cluster', async (t) => {
+  const { url } = await listener(t, { isRemoved: (raftId) => raftId === 'removed' });
+  const statusFor = (from: string, cluster: string) =>
+    new Promise((resolve) => {
+      const headers = {
+        connection: 'upgrade',
+        upgrade: RAFT_PROTOCOL,
+        'raft-id': from,
+        'cluster-id': cluster,
+      };
+      request(url + RAFT_PATH, { headers }, (response) => resolve(response.resume().statusCode)).end();
+    });
+  assert.deepEqual([await statusFor('removed', '7'), await statusFor('a', '8')], [410, 412]);
 });

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { must } from '@kubelab/component-base';
+import { must, realDisk } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { MemoryDisk } from '../testing/memory-disk.ts';
 import type { WireEntry } from '../wire.ts';
@@ -248,4 +251,42 @@ test('with skipsSync, an append writes its record without calling fsync', async 
   await wal.append({ entries: [entry(1)] }, true);
   await wal.close();
   assert.deepEqual(await indexes(disk.clone()), [1]);
+});
+
+test('WAL-2 writes after a restart go to the last segment, so no earlier entry is lost', async () => {
+  const entries = Array.from({ length: 10 }, (_, index) => entry(index + 1, 1, 1_000));
+  const disk = await written(entries);
+  const { wal } = await open(disk);
+  await wal.append({ entries: [entry(11)] });
+  await wal.close();
+  assert.deepEqual(await indexes(disk), [...entries.map(({ index }) => index), 11]);
+});
+
+test('WAL-1 an acknowledged entry survives a power failure that undoes all unsynced renames', async (t) => {
+  const disk = new MemoryDisk();
+  let durableNames: string[] = [];
+  t.mock.method(disk, 'syncFolder', async () => void (durableNames = [...disk.files.keys()]));
+  const { wal } = await open(disk);
+
+  for (let index = 1; index <= 10; index++) {
+    await wal.append({ entries: [entry(index, 1, 1_000)] });
+    const crashed = disk.clone();
+    for (const name of disk.files.keys()) if (!durableNames.includes(name)) crashed.files.delete(name);
+    assert.equal((await indexes(crashed)).at(-1), index);
+  }
+});
+
+test('a new member creates the folder of its log', async () => {
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'wal-'));
+  const options = {
+    disk: realDisk,
+    folder: join(scratch.path, 'member/wal'),
+    identity,
+    segmentBytes: SEGMENT_BYTES,
+  };
+  await (await Wal.open(options)).wal.close();
+
+  const { wal, contents } = await Wal.open(options);
+  await wal.close();
+  assert.equal(contents?.identity?.raftId, 'a');
 });

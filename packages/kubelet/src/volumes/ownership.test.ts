@@ -13,6 +13,10 @@ test('if a volume refuses a change of group, that is logged once and the modes a
   fs.writeFileSync(file, '', { mode: 0o600 });
   t.mock.method(fs.promises, 'lchown', () => Promise.reject(new Error('EPERM')));
   syncBuiltinESMExports();
+  t.after(() => {
+    t.mock.restoreAll();
+    syncBuiltinESMExports();
+  });
   const warn = t.mock.fn();
   await takeOwnership(folder.path, 2000, undefined, { ...silentLogger, warn });
   assert.deepEqual([warn.mock.callCount(), fs.statSync(file).mode & 0o777], [1, 0o660]);

@@ -3,15 +3,16 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { PersistentVolume, PersistentVolumeClaim, type Pod, Secret } from '@kubelab/api';
+import { ConfigMap, Node, PersistentVolume, PersistentVolumeClaim, type Pod, Secret } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
-import { FakeClock } from '@kubelab/component-base/testing';
+import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import type { ContainerSpec } from '../core/types.ts';
 import { fieldContext } from '../machine/node-facts.ts';
 import { ObjectStore } from '../objects/object-store.ts';
 import { TokenManager } from '../objects/token-manager.ts';
 import { hostPathGuard } from './host-path.ts';
-import { LabVolumes } from './lab-volumes.ts';
+import { LabVolumes, REMOVE_FOLDERS } from './lab-volumes.ts';
+import { fakePrograms } from './testing/fake-programs.ts';
 import { VolumeManager } from './volume-manager.ts';
 
 type Source = Omit<NonNullable<Pod['spec']['volumes']>[number], 'name'>;
@@ -34,13 +35,14 @@ function testNode(t: TestContext) {
   const expirationTimestamp = new Date(clock.now() + 3_600_000).toISOString();
   client.createSubresource = async <R>() => ({ status: { token: 'token', expirationTimestamp } }) as R;
   const reasons: string[] = [];
-  const newKubelet = (skipsFiles = false) => {
+  const newKubelet = (skipsFiles = false, hasOwnMounts = false) => {
     const objects = new ObjectStore(client, clock);
     return new VolumeManager({
       rootDir,
       client,
       clock,
       skipsFiles,
+      hasOwnMounts,
       event: (_pod, _type, reason) => void reasons.push(reason),
       node: () => ({ metadata: { ...META, name: 'n' }, spec: {} }),
       guard: hostPathGuard([]),
@@ -337,4 +339,136 @@ test('MOUNT-1 a teardown waits for a claim that is still being set up', async (t
   assert.equal(await Promise.race([tearDown, others.then(() => 'waiting')]), 'waiting');
   read.reject(new Error('unreachable'));
   await Promise.all([setUp, tearDown]);
+});
+
+test('a block volume cannot be mounted as a folder, nor a file system used as a device', async (t) => {
+  const { volumes, claim } = testNode(t);
+  const asFolder = podWith(claim('block', { ...LAB_VOLUME, volumeMode: 'Block' }));
+  asFolder.spec.containers.push({ name: 'other' });
+  await assert.rejects(volumes.setUp(asFolder), /has volumeMode Block, but is specified in volumeMounts/);
+
+  const asDevice = podWith(claim('files', LAB_VOLUME));
+  asDevice.spec.containers.push({ name: 'other', volumeDevices: [{ name: 'v0', devicePath: '/dev/data' }] });
+  await assert.rejects(
+    volumes.setUp(asDevice),
+    /has volumeMode Filesystem, but is specified in volumeDevices/,
+  );
+});
+
+test("a local volume's disk is formatted only if it is blank, and never for a read-only mount", async (t) => {
+  const losetup = '[ $1 != --find ] || echo /dev/loop9999';
+  for (const [blkid, readOnly, want] of [
+    ['echo TYPE=xfs', false, ['mount']],
+    ['exit 2', false, ['mkfs.ext4', 'mount']],
+    ['exit 2', true, []],
+    ['exit 4', false, []],
+  ] as const) {
+    await t.test(`blkid: ${blkid}, readOnly: ${readOnly}`, async (step) => {
+      const commands = fakePrograms(step, { losetup, blkid, mknod: '', mount: '', 'mkfs.ext4': '' });
+      const { volumes, claim, folder } = testNode(step);
+      const path = join(folder('disks'), 'disk.img');
+      fs.writeFileSync(path, '');
+      claim('disk', { local: { path } });
+
+      const setUp = volumes.setUp(podWith({ persistentVolumeClaim: { claimName: 'disk', readOnly } }));
+      await (want.length === 0 ? assert.rejects(setUp, /cannot be (formatted|mounted)/) : setUp);
+      assert.deepEqual(
+        commands().flatMap((line) => /^(mkfs\S+|mount)/.exec(line)?.[0] ?? []),
+        want,
+      );
+    });
+  }
+});
+
+test('a Secret and a memory-backed emptyDir get a tmpfs, with the size limit', async (t) => {
+  const commands = fakePrograms(t, { mount: '' });
+  const { newKubelet } = testNode(t);
+  await start(
+    newKubelet(false, true),
+    podWith(SECRET, { emptyDir: { medium: 'Memory', sizeLimit: '1Ki' } }, { emptyDir: {} }),
+  );
+  assert.deepEqual(
+    commands()
+      .map((line) => line.replace(/ \/.*\//, ' '))
+      .toSorted(),
+    ['mount -t tmpfs -o size=1024 tmpfs v1', 'mount -t tmpfs tmpfs v0'],
+  );
+});
+
+test('a Secret is not written if its pod is released while the tmpfs is being mounted', async (t) => {
+  const commands = fakePrograms(t, { mount: 'sleep 0.1' });
+  const { newKubelet } = testNode(t);
+  const volumes = newKubelet(false, true);
+  const setUp = volumes.setUp(podWith(SECRET));
+  await eventually('the mount has begun', () => commands().length > 0, 10_000, 5);
+  const released = volumes.release(META.uid);
+
+  const folder = (await setUp).get('v0') ?? '';
+  assert.equal(fs.existsSync(join(folder, 'a')), false);
+  await released;
+});
+
+test('a read-only mount is recursive only if the pod asks for it, and a read-only NFS share stays read-only', async (t) => {
+  const { volumes } = testNode(t);
+  const pod = podWith({ nfs: { server: 'files.example', path: '/', readOnly: true } });
+  const modes = [undefined, 'Disabled', 'IfPossible', 'Enabled'];
+  const volumeMounts = modes.map((mode) => ({ name: 'v0', mountPath: `/${mode}`, recursiveReadOnly: mode }));
+
+  const { mounts, path } = await start(volumes, pod, { volumeMounts });
+  assert.match(path, /kubernetes\.io~nfs/);
+  assert.deepEqual(
+    mounts.map(({ recursiveReadOnly }) => recursiveReadOnly),
+    [undefined, undefined, 'IfPossible', 'Enabled'],
+  );
+  assert.ok(mounts.every(({ readOnly }) => readOnly));
+});
+
+test('a hostPath PersistentVolume keeps its type when a container starts, so a file is not replaced by a folder', async (t) => {
+  const { volumes, claim, folder } = testNode(t);
+  const path = join(folder('host'), 'file');
+  const pod = podWith(claim('file', { hostPath: { path, type: 'FileOrCreate' } }));
+  assert.ok(fs.statSync((await start(volumes, pod)).path).isFile());
+});
+
+test('a missing key of a ConfigMap blocks the pod, unless the volume is optional', async (t) => {
+  const { client, newKubelet } = testNode(t);
+  client.seed(ConfigMap, { metadata: { name: 'c', namespace: 'ns' }, data: {} });
+  const pod = (optional?: boolean) =>
+    podWith({ configMap: { name: 'c', items: [{ key: 'a', path: 'a' }], optional } });
+  await assert.rejects(newKubelet().setUp(pod()), /non-existent config key/);
+  await newKubelet().setUp(pod(true));
+});
+
+test(
+  'with OnRootMismatch, the files of a volume get the fsGroup only if its root does not have it',
+  asRoot,
+  async (t) => {
+    for (const [rootMode, fileMode] of [
+      [0o2770, 0o600],
+      [0o2700, 0o660],
+    ] as const) {
+      const { volumes, claim, folder } = testNode(t);
+      const path = folder('disk');
+      makePrivate(path);
+      fs.chmodSync(path, rootMode);
+      const pod = podWith(claim('local', { local: { path } }));
+      pod.spec.securityContext = { fsGroup: GROUP, fsGroupChangePolicy: 'OnRootMismatch' };
+
+      await volumes.setUp(pod);
+      assert.equal(access(join(path, 'a'))[0], fileMode);
+    }
+  },
+);
+
+test("a deleted volume's folder is removed once, so a restored volume with that name keeps its data", async (t) => {
+  const { client, volumes, folder } = testNode(t);
+  const [deleted, other] = [folder('volumes/pvc-1'), folder('volumes/pvc-2')];
+  client.seed(Node, { metadata: { name: 'n', annotations: { [REMOVE_FOLDERS]: 'node/pvc-1' } }, spec: {} });
+  const clean = () => volumes.removeFolders(client.find(Node, 'n') ?? assert.fail());
+
+  await clean();
+  assert.deepEqual([deleted, other].map(fs.existsSync), [false, true]);
+  folder('volumes/pvc-1');
+  await clean();
+  assert.ok(fs.existsSync(deleted));
 });

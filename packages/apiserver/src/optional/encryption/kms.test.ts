@@ -22,6 +22,7 @@ const SECRETS = '/api/v1/namespaces/default/secrets';
 class Plugin {
   keyId = 'key-1';
   health = 'ok';
+  losesKeys = false;
   readonly calls: string[] = [];
   readonly #keys = new Map<string, Buffer>();
   readonly #server = new GrpcServer();
@@ -36,7 +37,7 @@ class Plugin {
           const iv = randomBytes(16);
           const cipher = createCipheriv('aes-256-ctr', this.#key(this.keyId), iv);
           return {
-            ciphertext: Buffer.concat([iv, cipher.update(plaintext)]),
+            ciphertext: Buffer.concat(this.losesKeys ? [] : [iv, cipher.update(plaintext)]),
             keyId: this.keyId,
             annotations: {},
           };
@@ -155,6 +156,15 @@ suite('the kms provider', () => {
     await api.ask(`PUT ${SECRETS}/a`, { body: json });
     assert.match(await stored(memory, 'a'), /key-2/);
     await stop();
+  });
+
+  test('no Secret is stored under a key that the plugin has not encrypted, because it could never be read again', async (t) => {
+    t.mock.property(plugin, 'losesKeys', true);
+    const memory = new MemoryStore();
+    const { api, stop } = await serverWith(memory);
+    t.after(stop);
+    await api.ask(`POST ${SECRETS}`, { body: { metadata: { name: 'a' } } });
+    assert.equal(await stored(memory, 'a'), '');
   });
 
   test('if the KMS plugin is unreachable, the health check fails and Secrets cannot be written', async () => {

@@ -148,3 +148,12 @@ test('a changed configuration is not used while its new issuer does not respond,
   assert.equal(await nameAfter(configOf(url, 'new:'), 'success'), 'new:ann');
   assert.match((await api.ask('GET /metrics')).text, /jwks_fetch_last_key_set_info{.*} 1/);
 });
+
+test('the issuer of service account tokens cannot also be an OIDC issuer', () => {
+  const url = 'https://kubernetes.default.svc';
+  const jwt = [
+    { issuer: { url, audiences: ['lab'] }, claimMappings: { username: { claim: 'sub', prefix: '' } } },
+  ];
+  const config = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'AuthenticationConfiguration', jwt };
+  assert.throws(() => authenticationOf(config, [url]), /URL must not overlap with disallowed issuers/);
+});
