@@ -3,8 +3,10 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { errors } from '@kubelab/api';
 import { silentLogger } from '@kubelab/component-base';
-import { FakeClock, takeInternalErrors } from '@kubelab/component-base/testing';
+import { eventually, FakeClock, takeInternalErrors } from '@kubelab/component-base/testing';
+import { Aggregator } from './aggregation/aggregator.ts';
 import { NotFreshError } from './cache/freshness.ts';
+import { Admission } from './contracts/admission.ts';
 import { wholeBody } from './core/large-body.ts';
 import { FlowController } from './flow-control/flow-controller.ts';
 import { StoreError } from './store/store.ts';
@@ -14,6 +16,7 @@ import { Harness, pod } from './testing/harness.ts';
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const PODS = '/api/v1/namespaces/web/pods';
 const POLICY = '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}';
+const MERGE = 'application/merge-patch+json';
 const PROTOBUF = 'application/vnd.kubernetes.protobuf';
 
 const clock = new FakeClock();
@@ -223,4 +226,104 @@ test('a review cannot be requested as a Table, but a stored object can', async (
     406,
   );
   assert.equal((await api.ask(`GET ${PODS}`, table)).json.kind, 'Table');
+});
+
+test('a request gives up its seat when it ends, whether it succeeds or fails', async () => {
+  await api.ask(`GET ${MAPS}`, { as: 'bob' });
+  await api.ask('GET /version', { as: 'bob' });
+  const executing = (await api.ask('GET /metrics')).text
+    .split('\n')
+    .filter(
+      (line) =>
+        line.startsWith('apiserver_flowcontrol_current_executing_requests{') &&
+        line.includes('global-default'),
+    );
+  assert.deepEqual(
+    executing.map((line) => line.split(' ').at(-1)),
+    ['0'],
+  );
+});
+
+/** Defines a custom resource with two versions, and returns a function that changes the stored one. */
+async function defineThings(v1: object = {}) {
+  const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+  const schema = { openAPIV3Schema: { type: 'object' } };
+  const versions = (stored: string) =>
+    ['v1', 'v2'].map((name) => ({
+      name,
+      served: true,
+      storage: name === stored,
+      schema,
+      ...(name === 'v1' && v1),
+    }));
+  const spec = { group: 'example.com', scope: 'Namespaced', names: { plural: 'things', kind: 'Thing' } };
+  await api.make(crds, {
+    metadata: { name: 'things.example.com' },
+    spec: { ...spec, versions: versions('v1') },
+  });
+  await eventually(
+    'it is served',
+    async () => (await api.ask('GET /apis/example.com/v2/things')).code === 200,
+    10_000,
+    5,
+  );
+  return (stored: string) =>
+    api.ask(`PATCH ${crds}/things.example.com`, {
+      body: { spec: { versions: versions(stored) } },
+      type: MERGE,
+    });
+}
+
+test('a custom resource has its scope checked, warns about a deprecated version, and migrates on an empty update', async () => {
+  const deprecationWarning = 'example.com/v1 Thing is deprecated, unavailable in v1.99+';
+  const store = await defineThings({ deprecated: true, deprecationWarning });
+  const things = '/apis/example.com/v2/namespaces/web/things';
+  const body = { apiVersion: 'example.com/v2', kind: 'Thing', metadata: { name: 'a' } };
+  const { metadata } = await api.make(things, body);
+
+  for (const method of ['POST', 'DELETE'])
+    assert.equal((await api.ask(`${method} /apis/example.com/v2/things`, { body })).code, 404);
+  assert.equal((await api.raw('GET /apis/example.com/v2/things?watch=1', {}, AbortSignal.abort())).code, 200);
+
+  assert.deepEqual((await api.ask(`GET ${things}`)).warnings, []);
+  assert.deepEqual((await api.ask('GET /apis/example.com/v1/things', withId('old'))).warnings, [
+    deprecationWarning,
+  ]);
+  assert.partialDeepStrictEqual(auditEvents('old').at(-1).annotations, {
+    'k8s.io/deprecated': 'true',
+    'k8s.io/removed-release': '1.99',
+  });
+
+  const isRewritten = async () =>
+    (await api.ask(`PATCH ${things}/a`, { body: {}, type: MERGE })).json.metadata.resourceVersion !==
+    metadata.resourceVersion;
+  assert.equal(await isRewritten(), false);
+  await store('v2');
+  await eventually('it is stored in the new version', isRewritten, 10_000, 5);
+});
+
+test('a version that Kubernetes has removed gives 404 with the name of its successor', async () => {
+  const { code, warnings } = await api.ask('GET /apis/extensions/v1beta1/ingresses');
+  assert.deepEqual([code, warnings.length], [404, 1]);
+  assert.deepEqual((await api.ask('GET /api/v1/nothing')).warnings, []);
+});
+
+test("an impersonated request has the other user's rights, and the audit log names both users", async () => {
+  const headers = { 'audit-id': 'as-bob', 'impersonate-user': 'bob' };
+  assert.equal((await api.ask(`GET ${MAPS}`, { headers })).code, 403);
+  const { user, impersonatedUser } = auditEvents('as-bob').at(-1);
+  assert.deepEqual([user.username, impersonatedUser.username], ['admin', 'bob']);
+});
+
+test('exec goes through admission, and an upgrade to an aggregated API through authorization', async (t) => {
+  const denial = errors.badRequest('denied by a policy');
+  t.mock.method(Admission.prototype, 'validate', () => Promise.reject(denial));
+  const request = api.request(`POST ${PODS}/p/exec?command=sh`);
+  await assert.rejects(api.server.pipeline.upgrade(request, assert.fail), denial);
+
+  t.mock.method(Aggregator.prototype, 'isElsewhere', () => true);
+  await assert.rejects(
+    api.server.pipeline.upgradeElsewhere(api.request('GET /apis/other.example/v1/a', { as: 'bob' })),
+    /forbidden/,
+  );
 });

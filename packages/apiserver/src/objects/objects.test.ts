@@ -199,3 +199,68 @@ test('AlreadyExists says whether the existing object is being deleted', async ()
   await assert.rejects(create('going'), { message: /^object is being deleted: / });
   await assert.rejects(create('staying'), { message: /^configmaps "staying" already exists/ });
 });
+
+test('a deletion removes the key from etcd, and returns the last state of the object', async () => {
+  await create('deleted');
+  const { type, entry } = await objects.update(maps, 'test/deleted', () => ({ type: 'delete' }));
+  assert.deepEqual([type, entry.object.metadata.name], ['delete', 'deleted']);
+  assert.equal(await exists(`${maps.storagePrefix}/test/deleted`), false);
+});
+
+test('REG-1 an update that seems to change nothing is checked against etcd, but a real write needs no read', async (t) => {
+  await create('undone');
+  await freezeCache(t);
+  const range = t.mock.method(api.store, 'range');
+  await put('undone', 'changed');
+  assert.equal(range.mock.callCount(), 0);
+
+  const undo = (current: unknown): Change =>
+    JSON.stringify(current).includes('changed') ? { type: 'put', object: map('undone') } : { type: 'none' };
+  assert.equal((await objects.update(maps, 'test/undone', (current) => undo(current?.object))).type, 'put');
+});
+
+test('a rejection after a conflict needs no further read, because the conflict has returned the current object', async (t) => {
+  await create('conflicted');
+  await freezeCache(t);
+  await put('conflicted', 'newer');
+  const range = t.mock.method(api.store, 'range');
+
+  const decide = t.mock.fn((): Change => assert.fail('denied'));
+  decide.mock.mockImplementationOnce(() => ({ type: 'put', object: map('conflicted') }));
+  await assert.rejects(objects.update(maps, 'test/conflicted', decide), /denied/);
+  assert.equal(range.mock.callCount(), 0);
+});
+
+test('the objects of a resource that expires, such as Events, are written with an etcd lease', async (t) => {
+  const expiring = { ...maps, storagePrefix: '/registry/example.com/expiring' };
+  const txn = t.mock.method(api.store, 'txn');
+  objects.setLease(expiring, async () => 7);
+  await objects.create(expiring, 'test/a', map('a'));
+  assert.partialDeepStrictEqual(txn.mock.calls[0]?.arguments[0].success, [{ type: 'put', lease: 7 }]);
+});
+
+test('a resource that is served again has the objects that were written while it was not served', async () => {
+  const returning = { ...maps, storagePrefix: '/registry/example.com/returning' };
+  objects.open(returning.storagePrefix);
+  await objects.create(returning, 'test/a', map('a'));
+  await objects.upToDate();
+  objects.close(returning.storagePrefix);
+  await objects.create(returning, 'test/b', map('b'));
+  await objects.upToDate();
+
+  for (let time = 0; time < 2; time++) objects.open(returning.storagePrefix);
+  assert.deepEqual(objects.counts().at(-1), ['example.com/returning', 2]);
+});
+
+test('an update fails, rather than overwriting it, if etcd has a value that cannot be read', async (t) => {
+  await freezeCache(t);
+  const key = `${maps.storagePrefix}/test/garbled`;
+  await api.store.txn({
+    compare: [],
+    success: [{ type: 'put', key, value: Buffer.from('k8s\0garbage') }],
+    failure: [],
+  });
+  await assert.rejects(put('garbled', 'a'), /cannot be read/);
+  await assert.rejects(create('garbled'), /already exists/);
+  await api.store.txn({ compare: [], success: [{ type: 'delete', key }], failure: [] });
+});

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { ConfigMap, errors } from '@kubelab/api';
 import { AmendmentConflictError } from '../objects/objects.ts';
-import { Harness } from '../testing/harness.ts';
+import { StoreError } from '../store/store.ts';
+import { Harness, pod } from '../testing/harness.ts';
 import type { Call } from './call.ts';
 import { attributesOf } from './create.ts';
 
@@ -106,4 +107,54 @@ test("a webhook gets the request's options, and cannot overwrite an earlier audi
   for (const value of ['first', 'second'])
     attributesOf(call, 'DELETE', undefined, undefined).annotate('key', value);
   assert.equal(call.annotations.get('key'), 'first');
+});
+
+test('a create that exceeds a quota is rejected with the generated name, also in a dry run', async () => {
+  await api.namespace('limited');
+  const quotas = '/api/v1/namespaces/limited/resourcequotas';
+  const hard = { configmaps: '1' };
+  const quota = await api.make(quotas, { metadata: { name: 'q' }, spec: { hard } });
+  await api.ask(`PUT ${quotas}/q/status`, {
+    body: { ...quota, status: { hard, used: { configmaps: '0' } } },
+  });
+  await api.server.objects.upToDate();
+  const create = (query = '') => post({ generateName: 'c-' }, query, '/api/v1/namespaces/limited/configmaps');
+
+  assert.equal((await create()).code, 201);
+  await api.server.objects.upToDate();
+  for (const query of ['', '?dryRun=All'])
+    assert.match((await create(query)).json.message, /^configmaps "c-\w{5}" is forbidden: exceeded quota/);
+});
+
+test('an object that is too large for etcd is stored without its managedFields, unless it was applied', async (t) => {
+  const failOnce = (message: string) =>
+    t.mock.method(api.server.objects, 'create', () => Promise.reject(new StoreError('refused', message)), {
+      times: 1,
+    });
+  const body = (name: string) => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name },
+    data: { a: 'b' },
+  });
+
+  failOnce('etcdserver: request is too large');
+  assert.equal((await api.make(MAPS, body('large'))).metadata.managedFields, undefined);
+  failOnce('etcdserver: request is too large');
+  const applied = await api.ask(`PATCH ${MAPS}/applied?fieldManager=me`, {
+    body: body('applied'),
+    type: 'application/apply-patch+yaml',
+  });
+  assert.equal(applied.code, 500);
+  failOnce('etcdserver: no space');
+  assert.equal((await api.ask(`POST ${MAPS}`, { body: body('other') })).code, 500);
+});
+
+test('warnings about a spec are returned when it is created, but not when its status is written', async () => {
+  await api.namespace('warned');
+  const pods = '/api/v1/namespaces/warned/pods';
+  const spec = { nodeSelector: { 'beta.kubernetes.io/os': 'linux' } };
+  const { json, warnings } = await api.ask(`POST ${pods}`, { body: pod('p', spec) });
+  assert.match(warnings.join(), /deprecated/);
+  assert.deepEqual((await api.ask(`PUT ${pods}/p/status`, { body: json })).warnings, []);
 });

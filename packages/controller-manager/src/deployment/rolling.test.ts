@@ -226,6 +226,7 @@ const steps: [title: string, sets: string, want: number[]][] = [
   ['nothing goes while the new pods are unavailable', '8/8 0/5', [8, 5]],
   ['each available new pod replaces an old one', '8/8 1/5', [7, 5]],
   ['the oldest ReplicaSet shrinks first', '1/1 9/9 0/3', [0, 8, 3]],
+  ['a newer old ReplicaSet waits for its turn', '5/5 5/5 0/3', [3, 5, 3]],
   ['unavailable old pods go before available ones', '5/5 4/5 0/3', [4, 4, 3]],
   ['unavailable old pods only make room for as many new ones as may be missing', '4/5 0/5 0/3', [4, 4, 3]],
 ];

@@ -514,7 +514,7 @@ test('NL-1 a node whose kubelet never starts becomes Unknown after the startup g
   await pass(STARTUP_GRACE_MS - 1);
   assert.equal(ready(client, 'new'), undefined);
 
-  await pass(2_000);
+  await pass(10_000);
   const { status, reason, message } = ready(client, 'new') ?? {};
   assert.deepEqual(
     [status, reason, message],

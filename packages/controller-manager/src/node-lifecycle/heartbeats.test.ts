@@ -103,6 +103,7 @@ test('NL-4 slow heartbeats extend the grace period of the other nodes only if mo
   for (const [slow, graceMs] of [
     [['a'], GRACE_MS],
     [['a', 'c'], GRACE_MS],
+    [['b'], GRACE_MS],
     [['a', 'b', 'c'], 9_000],
   ] as const) {
     const nodes = ['a', 'b', 'c', 'd'];

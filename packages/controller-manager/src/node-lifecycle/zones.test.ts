@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CachedNode } from './plan.ts';
-import { type Zone, zonesOf } from './zones.ts';
+import { type Zone, ZonePace, zonesOf } from './zones.ts';
 
 /** The defaults of Kubernetes. */
 const limits = {
@@ -46,4 +46,9 @@ for (const [downCount, size, state, evictionRate] of [
 
 test('nodes with the exclude-disruption label do not make their zone unhealthy', () => {
   assert.equal(zoneWith(3, 4, { 'node.kubernetes.io/exclude-disruption': '' })?.state, 'Normal');
+});
+
+test('a zone that has just become unhealthy waits one interval of the reduced rate before its first eviction', () => {
+  const zone = { state: 'PartialDisruption', evictionRate: 0.01 } as const;
+  assert.equal(new ZonePace().take('a', zone, 5_000), 100_000);
 });

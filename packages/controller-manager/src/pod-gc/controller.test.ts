@@ -123,7 +123,7 @@ test('running and pending pods are never collected, and cause no API requests', 
   t.after(stop);
   client.clearActions();
   await pass(120_000);
-  assert.deepEqual(client.actions, []);
+  assert.deepEqual([names(client), client.actions], [['p1', 'p2', 'p3'], []]);
 });
 
 test('--terminated-pod-gc-threshold 1 keeps one finished pod, and 0 keeps all', async (t) => {

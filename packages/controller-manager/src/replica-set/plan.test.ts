@@ -107,4 +107,5 @@ test('the status counts ready, available, fully labeled and terminating pods', (
     },
     nextCheckMs: 1,
   });
+  assert.equal(replicaStatus(set, [], undefined, { ms: NOW, text: '' }).nextCheckMs, undefined);
 });

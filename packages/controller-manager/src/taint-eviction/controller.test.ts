@@ -70,12 +70,13 @@ test('TE-2 editing tolerationSeconds does not move an eviction, but removing the
 
 test('the toleration for unreachable nodes applies as soon as a NotReady node becomes unreachable', async (t) => {
   const key = 'node.kubernetes.io/not-ready';
+  const dedicated = { key: 'dedicated', effect: 'NoExecute' };
   const { client, quiet, stop } = await start(
-    [{ ...UNREACHABLE, key }],
-    [{ ...forMinutes(5), key }, forMinutes(0)],
+    [dedicated, { ...UNREACHABLE, key }],
+    [dedicated, { ...forMinutes(5), key }, forMinutes(0)],
   );
   t.after(stop);
-  client.mutate(Node, 'n1', ({ spec }) => void (spec.taints = [UNREACHABLE]));
+  client.mutate(Node, 'n1', ({ spec }) => void (spec.taints = [dedicated, UNREACHABLE]));
   await quiet();
   assert.equal(client.objects(Pod).length, 0);
 });
