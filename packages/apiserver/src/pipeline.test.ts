@@ -319,7 +319,10 @@ test('exec goes through admission, and an upgrade to an aggregated API through a
   const denial = errors.badRequest('denied by a policy');
   t.mock.method(Admission.prototype, 'validate', () => Promise.reject(denial));
   const request = api.request(`POST ${PODS}/p/exec?command=sh`);
-  await assert.rejects(api.server.pipeline.upgrade(request, assert.fail), denial);
+  await assert.rejects(
+    api.server.pipeline.upgrade(request, () => assert.fail('connected')),
+    denial,
+  );
 
   t.mock.method(Aggregator.prototype, 'isElsewhere', () => true);
   await assert.rejects(

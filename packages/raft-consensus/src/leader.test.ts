@@ -111,7 +111,7 @@ test('a delayed heartbeat response does not hold up a read that the same member 
   const leader = leaderWith({ conf: confOf(['1', '2', '3', '4', '5']) });
   leader.acknowledge('3', 1);
   leader.settle();
-  leader.raft.readIndex(bytes(1));
+  leader.raft.readIndex('read');
   const [{ round, term } = assert.fail()] = leader.sent('heartbeat');
 
   leader.step({ type: 'heartbeat-response', from: '2', term, round });

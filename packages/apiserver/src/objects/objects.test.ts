@@ -234,9 +234,9 @@ test('a rejection after a conflict needs no further read, because the conflict h
 test('the objects of a resource that expires, such as Events, are written with an etcd lease', async (t) => {
   const expiring = { ...maps, storagePrefix: '/registry/example.com/expiring' };
   const txn = t.mock.method(api.store, 'txn');
-  objects.setLease(expiring, async () => 7);
+  objects.setLease(expiring, async () => '7');
   await objects.create(expiring, 'test/a', map('a'));
-  assert.partialDeepStrictEqual(txn.mock.calls[0]?.arguments[0].success, [{ type: 'put', lease: 7 }]);
+  assert.partialDeepStrictEqual(txn.mock.calls[0]?.arguments[0].success, [{ type: 'put', lease: '7' }]);
 });
 
 test('a resource that is served again has the objects that were written while it was not served', async () => {

@@ -11,7 +11,9 @@ const MAPS = '/api/v1/namespaces/default/configmaps';
 const SERVICES = '/api/v1/namespaces/default/services';
 let api: Harness;
 
-before(async () => void (api = await Harness.start()));
+before(async () => {
+  api = await Harness.start();
+});
 after(() => api.stop());
 
 const post = (metadata: object, query = '', path = MAPS) =>

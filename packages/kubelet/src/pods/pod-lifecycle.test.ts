@@ -406,7 +406,7 @@ test('a pod that fails its readiness probe while it terminates stops being Ready
   }));
   await pass(3_000);
   assert.equal(isReady(), 'False');
-  assert.deepEqual(new Set(exec.mock.calls.map((call) => `${call.arguments[1]}`)), new Set(['ready']));
+  assert.deepEqual(new Set(exec.mock.calls.map((call) => String(call.arguments[1]))), new Set(['ready']));
 });
 
 test('probes end when their pod has finished, and when the kubelet stops', async (t) => {

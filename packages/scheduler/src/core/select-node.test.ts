@@ -90,7 +90,7 @@ test('a pod is not placed next to a nominated pod that it needs, because that po
   const affinity = { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } };
   const nominations = new Map([['a', [pod('db', { labels: { app: 'db' } })]]]);
   assert.match(
-    `${feasibleNames(pod('p', { spec: { affinity } }), { nominations })}`,
+    String(feasibleNames(pod('p', { spec: { affinity } }), { nominations })),
     /^0\/3 nodes are available/,
   );
 });

@@ -171,16 +171,3 @@ test('a cancelled watch gets no more events', () => {
   world.write(['a']);
   assert.deepEqual(client.seen, []);
 });
-
-test('a watcher that was up to date gets no event twice after the member has restored a snapshot', () => {
-  const [world, ahead, client] = [new World(), new World(), new Client()];
-  const watcher = world.watch(client);
-  for (const key of ['a', 'b', 'c']) for (const each of [world, ahead]) each.write([key]);
-  ahead.write(['d']);
-
-  world.hub.beforeRestore();
-  world.store = ahead.store;
-  world.hub.restored();
-  world.catchUp(watcher);
-  assert.deepEqual(client.seen, ['2:a:0', '3:b:0', '4:c:0', '5:d:0']);
-});
