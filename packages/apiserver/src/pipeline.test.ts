@@ -330,3 +330,14 @@ test('exec goes through admission, and an upgrade to an aggregated API through a
     /forbidden/,
   );
 });
+
+test('a binding to a ClusterRole that does not exist grants nothing', async () => {
+  const apiGroup = 'rbac.authorization.k8s.io';
+  await api.make(`/apis/${apiGroup}/v1/clusterrolebindings`, {
+    metadata: { name: 'dangling' },
+    roleRef: { apiGroup, kind: 'ClusterRole', name: 'missing' },
+    subjects: [{ apiGroup, kind: 'User', name: 'carol' }],
+  });
+  await api.server.objects.upToDate();
+  assert.equal((await api.ask(`GET ${MAPS}`, { as: 'carol' })).code, 403);
+});

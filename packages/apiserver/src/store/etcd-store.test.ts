@@ -39,4 +39,16 @@ test('with --etcd-prefix, objects are stored under that prefix only, and request
   const metrics = await registry.text();
   assert.match(metrics, /^etcd_request_duration_seconds_count\{operation="update"\} 1$/m);
   assert.match(metrics, /^apiserver_storage_size_bytes\{.*\} \d+$/m);
+
+  await t.test(
+    'a watch whose history is compacted says so, so that the cache does not stay stale',
+    async () => {
+      const { revision } = await plain.txn({ compare: [], success: [put], failure: [] });
+      await plain.compact(revision);
+      const closed = Promise.withResolvers<string>();
+      const handlers = { onEvents() {}, onProgress() {}, onClosed: closed.resolve };
+      plain.watch({ key: '/registry/', rangeEnd: '/registry0', startRevision: 1 }, handlers);
+      assert.equal(await closed.promise, 'compacted');
+    },
+  );
 });
