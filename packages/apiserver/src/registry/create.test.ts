@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { ConfigMap, errors } from '@kubelab/api';
+import { Admission, type Attributes } from '../contracts/admission.ts';
 import { AmendmentConflictError } from '../objects/objects.ts';
 import { StoreError } from '../store/store.ts';
 import { Harness, pod } from '../testing/harness.ts';
@@ -159,4 +160,20 @@ test('warnings about a spec are returned when it is created, but not when its st
   const { json, warnings } = await api.ask(`POST ${pods}`, { body: pod('p', spec) });
   assert.match(warnings.join(), /deprecated/);
   assert.deepEqual((await api.ask(`PUT ${pods}/p/status`, { body: json })).warnings, []);
+});
+
+test('admission sees a cluster-scoped object without a namespace, and a duplicate owner that it adds is dropped', async (t) => {
+  const owner = { apiVersion: 'v1', kind: 'Node', name: 'n', uid: '1' };
+  t.mock.method(Admission.prototype, 'admit', async ({ object }: Attributes) => {
+    assert.equal(object?.metadata.namespace, undefined);
+    object?.metadata.ownerReferences?.push(owner);
+  });
+
+  const { json, warnings } = await post(
+    { name: 'm', namespace: 'a', ownerReferences: [owner] },
+    '',
+    '/api/v1/nodes',
+  );
+  assert.deepEqual(json.metadata.ownerReferences, [owner]);
+  assert.match(warnings.join(), /after mutating admission/);
 });

@@ -175,3 +175,17 @@ test('the metrics count retries, and a finished key is no longer unfinished work
   assert.equal(await metricValue(metrics, 'workqueue_retries_total', { name: 'jobs' }), 1);
   assert.equal(await metricValue(metrics, 'workqueue_unfinished_work_seconds', { name: 'jobs' }), 0);
 });
+
+test("a long-running controller's memory does not grow with each rest of a key", async (t) => {
+  const { clock, queue } = setUp();
+  const setTimer = t.mock.method(clock, 'setTimer');
+  queue.add('a');
+  await queue.get();
+  queue.doneAfter('a', 100);
+  await clock.advance(100);
+
+  // A shutdown cancels every timer that the queue still holds.
+  const cancel = t.mock.method(setTimer.mock.calls[0]?.result ?? assert.fail(), 'cancel');
+  queue.shutDown();
+  assert.equal(cancel.mock.callCount(), 0);
+});

@@ -58,6 +58,7 @@ test('the new ReplicaSet scales up as far as maxSurge allows', () => {
   const deployment = deploymentOf(10, 3, 2);
   assert.equal(newSetReplicas(deployment, 0, 10), 3);
   assert.equal(newSetReplicas(deployment, 3, 13), 3);
+  assert.equal(newSetReplicas(deployment, 3, 15), 3, 'it does not shrink if there are too many pods');
   assert.equal(newSetReplicas(deployment, 0, 0), 10);
 });
 

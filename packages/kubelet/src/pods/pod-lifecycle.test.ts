@@ -600,3 +600,33 @@ test("kubelab trace attributes the kubelet's work to the write that changed or d
   }
   assert.deepEqual(causes, writes);
 });
+
+test('a restart removes the third-newest run of a container at once, and the sandbox that it leaves empty', async (t) => {
+  const { edit, pass, runtime, worker } = await start(t, testPod('p'));
+  await runtime.stopPodSandbox(worker()?.knownRuntime?.sandboxes[0]?.id ?? '');
+  await pass();
+  await edit(setImage('next:1'));
+  await edit(touch);
+
+  const { containers, sandboxes } = await runtime.listPods();
+  assert.deepEqual(
+    [containers, sandboxes].map((all) => all.map(({ attempt }) => attempt)),
+    [[2, 1], [1]],
+  );
+});
+
+test('without --hollow-progress, a restarted kubelet still reports a terminating pod before it stops it', async (t) => {
+  const { client, ignoreSigterm, pass, pod, restart, running, runtime, stop } = await start(
+    t,
+    testPod('p', { containers: ['a', 'b'].map((name) => ({ name, image: 'busybox:test' })) }),
+    { 'hollow-progress': false },
+  );
+  await stop();
+  ignoreSigterm();
+  runtime.exit((await running())[0]?.id ?? '', 7);
+  client.mutate(Pod, 'default/p', deleteWithin(20));
+
+  await restart();
+  await pass(1_000);
+  assert.ok(pod()?.status?.containerStatuses?.some(({ state }) => state?.terminated?.exitCode === 7));
+});
