@@ -5,6 +5,7 @@ import { realClock, seededRandom, silentLogger } from '@kubelab/component-base';
 import { Freshness, NotFreshError } from '../cache/freshness.ts';
 import { StoreError } from '../store/store.ts';
 import { Harness } from '../testing/harness.ts';
+import type { RequestTracer } from '../trace/request-tracer.ts';
 import { served } from './lookup.ts';
 import { AmendmentConflictError, type Change, Objects, type RelatedKeys } from './objects.ts';
 
@@ -200,11 +201,14 @@ test('AlreadyExists says whether the existing object is being deleted', async ()
   await assert.rejects(create('staying'), { message: /^configmaps "staying" already exists/ });
 });
 
-test('a deletion removes the key from etcd, and returns the last state of the object', async () => {
+test('a deletion removes the key from etcd, and returns the last state of the object', async (t) => {
   await create('deleted');
+  const txn = t.mock.method(api.store, 'txn');
   const { type, entry } = await objects.update(maps, 'test/deleted', () => ({ type: 'delete' }));
   assert.deepEqual([type, entry.object.metadata.name], ['delete', 'deleted']);
-  assert.equal(await exists(`${maps.storagePrefix}/test/deleted`), false);
+  assert.deepEqual(txn.mock.calls[0]?.arguments[0].success, [
+    { type: 'delete', key: `${maps.storagePrefix}/test/deleted` },
+  ]);
 });
 
 test('REG-1 an update that seems to change nothing is checked against etcd, but a real write needs no read', async (t) => {
@@ -263,4 +267,14 @@ test('an update fails, rather than overwriting it, if etcd has a value that cann
   await assert.rejects(put('garbled', 'a'), /cannot be read/);
   await assert.rejects(create('garbled'), /already exists/);
   await api.store.txn({ compare: [], success: [{ type: 'delete', key }], failure: [] });
+});
+
+test('kubelab trace gets the revision of each write', async () => {
+  const traced: number[] = [];
+  const tracer = { storing: () => (revision: number) => traced.push(revision) } as unknown as RequestTracer;
+  const created = await objects.create(maps, 'test/traced', map('traced'), undefined, tracer);
+  const { entry } = await objects.updateFor({ tracer, known: created }, maps, 'test/traced', () => ({
+    type: 'delete',
+  }));
+  assert.deepEqual(traced, [created.revision, entry.revision]);
 });
