@@ -34,6 +34,7 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
   [/npm run test:long (tests\/)?sequences/, 'tests/sequences/generated.long.test.ts'],
   [/npm run test:long writes/, 'tests/writes/writes.long.test.ts'],
   [/\/tmp\/(kind\.conf|pods\.tar)/, 'tests/pods/pods.long.test.ts'],
+  [/^npm run mutate/, 'scripts/mutation/main.long.test.ts'],
   [/^npm run test:guest/, 'tests/guest/machine.guest.test.ts'],
   [/^npm install --save-dev/, 'tests/support/package.ts'],
   [/^npm (pack|install)/, 'tests/installation/package.e2e.test.ts'],
