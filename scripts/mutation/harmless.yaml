@@ -11,6 +11,8 @@ packages/apiserver/src/objects/objects.ts:
   "const mustPause = attempt «>= → >» ATTEMPTS_WITHOUT_PAUSE;": The pauses begin one attempt later.
   "for (let attempt = «0 → 1»; attempt < UPDATE_ATTEMPTS_": One attempt fewer.
   "isFresh = «true → false»;": At most one more read from etcd.
+  "if («cache !== undefined && revision > this.cache.revision → false»)": Only saves decoding the same bytes again when the watch event arrives.
+  "if («resource.conversion === undefined → false») return current;": A shortcut. Without a conversion, the lines below return the same entry.
 
 packages/apiserver/src/pipeline.ts:
   "('abort', complete, { once: «true → false» });": A signal aborts only once.
