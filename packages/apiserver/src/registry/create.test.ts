@@ -43,8 +43,12 @@ test('a generated name that is taken is replaced, up to eight times', async (t) 
   assert.equal((await post({ generateName: 'NOT VALID' })).code, 422);
 });
 
-test('a create gives 409 Conflict if its quota keeps changing', async (t) => {
-  t.mock.method(api.server.objects, 'create', () => Promise.reject(new AmendmentConflictError()));
+test('a create is retried if its quota has changed, and gives 409 Conflict if that keeps happening', async (t) => {
+  const conflict = () => Promise.reject(new AmendmentConflictError());
+  t.mock.method(api.server.objects, 'create', conflict, { times: 3 });
+  assert.equal((await post({ name: 'retried' })).code, 201);
+
+  t.mock.method(api.server.objects, 'create', conflict);
   assert.equal((await post({ name: 'charged' })).json.reason, 'Conflict');
 });
 
