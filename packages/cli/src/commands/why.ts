@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Pod, Service } from '@kubelab/api';
 import { isMemberPod } from '@kubelab/api/pods';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage, UsageError } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { WatchReport } from '@kubelab/inspect/failing-watches';
 import { askPlacement, type PlacementTable, renderPlacement } from '@kubelab/inspect/placement';
 import {
@@ -43,6 +45,9 @@ import { defineCommand, toggle } from '../command.ts';
 import { CAN_I_FLAGS, isCanI, whyCanI } from '../forbidden/can-i.ts';
 import { withWatches } from '../status/watch-text.ts';
 import { checkWatches } from '../status/watches.ts';
+
+/** The pod that represents a member shows the member's state a little later. */
+const MEMBER_POD = { lagMs: 4000, pollMs: 500 };
 
 const OUTPUTS: Readonly<Record<string, (diagnosis: Diagnosis | Scan, table?: PlacementTable) => string>> = {
   text: (diagnosis, table) =>
@@ -170,7 +175,15 @@ async function scanLab(
   namespace: string | undefined,
   watches: Promise<WatchReport>,
 ): Promise<Scan> {
-  const found = await scan(read, namespace, Date.now(), textReaderOf(lab), watches);
+  const look = () => scan(read, namespace, Date.now(), textReaderOf(lab), watches);
+  let found = await look();
+  const untilMs = performance.now() + MEMBER_POD.lagMs;
+  const isEarly = () => blamesRunningMember(lab, read, found).catch(harmless('the scan is shown as it is'));
+  while (performance.now() < untilMs && (await isEarly())) {
+    await delay(MEMBER_POD.pollMs);
+    found = await look();
+  }
+
   const adapt = (findings: readonly ScanFinding[]) =>
     Promise.all(
       findings.map(async (each) => {
@@ -185,6 +198,19 @@ async function scanLab(
     await adapt(found.notes),
   ];
   return { ...found, explanation: problems[0]?.explanation, problems, pending, warnings, notes };
+}
+
+/** Whether a problem is about the pod of a member that is running, such as a standby that `up` has just started. */
+async function blamesRunningMember(lab: OpenLab, read: Read, { problems }: Scan): Promise<boolean> {
+  for (const { subject } of problems) {
+    if (subject.kind !== 'Pod' || subject.namespace !== 'kube-system') continue;
+    const pod = await read<Pod>(`${pathOf(PODS, subject.namespace)}/${subject.name}`);
+    if (pod === undefined || !isMemberPod(pod)) continue;
+
+    const status = (await lab.driver.status(lab)).get(pod.metadata.annotations?.['kubelab.dev/member'] ?? '');
+    if (status?.state === 'running' && status.isCut !== true) return true;
+  }
+  return false;
 }
 
 /** Resolves the object to diagnose. In addition to kubectl's forms, a pod can be given as `NAMESPACE/NAME`. */

@@ -133,7 +133,12 @@ class Elector {
       return !isTaken && this.msToDeadline() > 0;
     } catch (error) {
       if (!isStatus(error) && !(error instanceof TransportError)) throw error;
-      log.info('lease renewal attempt failed', { lease: this.#options.name, err: errorMessage(error) });
+      // When instances start together, all but one of them lose the race for the Lease.
+      const hasLostRace = this.holder !== identity && isStatus(error, 'AlreadyExists', 'Conflict');
+      log[hasLostRace ? 'debug' : 'info']('lease renewal attempt failed', {
+        lease: this.#options.name,
+        err: errorMessage(error),
+      });
       this.health.failed(error);
       // After a conflict, or a write with an unknown result, the lease is read before it is written again.
       await this.#look().catch(harmless('a write based on a stale lease is rejected with a conflict'));
