@@ -107,7 +107,7 @@ test('after a rejected append, the leader skips the entries that cannot match', 
   }
 });
 
-test('a delayed heartbeat response does not hold up a read that the same member has already confirmed', () => {
+test('a delayed heartbeat response does not block a read that the same member has already confirmed', () => {
   const leader = leaderWith({ conf: confOf(['1', '2', '3', '4', '5']) });
   leader.acknowledge('3', 1);
   leader.settle();
