@@ -329,11 +329,9 @@ function startSteps(
         async run(_, skip) {
           // Check again, because a Docker Compose lab may have saved its initial state while the earlier steps ran.
           if (!new SaveFolder(lab.folder.images).isFirstDue) return;
-          await saveFirstReady(
-            labSite(lab),
-            describeLab(plan).hasContainers && hasAddon(plan, 'gateway-api'),
-          ).catch((error: unknown) =>
-            skip(`Could not save the initial state for "kubelab reset": ${errorMessage(error)}`),
+          await saveFirstReady(labSite(lab), hasBuiltInCni && hasAddon(plan, 'gateway-api')).catch(
+            (error: unknown) =>
+              skip(`Could not save the initial state for "kubelab reset": ${errorMessage(error)}`),
           );
         },
       },

@@ -1,19 +1,35 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CustomResourceDefinition, hashOf, Namespace } from '@kubelab/api';
+import { CustomResourceDefinition, hashOf, Namespace, Node } from '@kubelab/api';
 import { must } from '@kubelab/component-base';
 import { startHarness } from '../../testing/harness.ts';
 import { EDITION, gatewayApiInstaller } from './controller.ts';
 import { definitions } from './definitions.ts';
 
 const SYSTEM = { metadata: { name: 'kube-system' } };
+const node = (status: string) => ({
+  metadata: { name: 'a' },
+  spec: {},
+  status: { conditions: [{ type: 'Ready', status }] },
+});
 
-test('GWAPI-1 the CRDs are installed once, and do not come back after the user has deleted them', async (t) => {
+test('GWAPI-1 the CRDs are installed once, when the cluster has a Ready node', async (t) => {
   const harness = await startHarness((deps) => [gatewayApiInstaller(deps)], {
-    prepare: (client) => client.seed(Namespace, SYSTEM),
+    prepare: (client) => {
+      client.seed(Namespace, SYSTEM);
+      client.seed(Node, node('False'));
+    },
   });
   t.after(harness.stop);
   const names = () => harness.client.objects(CustomResourceDefinition).map(({ spec }) => spec.names.kind);
+  await harness.quiet();
+  assert.deepEqual(names(), []);
+  await harness.client.patch(
+    Node,
+    { name: 'a' },
+    { status: node('True').status },
+    { type: 'merge', subresource: 'status' },
+  );
   await harness.quiet();
   assert.deepEqual(names().toSorted(), [
     'BackendTLSPolicy',
@@ -39,6 +55,7 @@ test('GWAPI-1 if an earlier kubelab installed the Gateway API CRDs, only the kin
     prepare: (client) => {
       const annotations = { 'gateway.kubelab.dev/definitions-installed': 'true' };
       client.seed(Namespace, { metadata: { ...SYSTEM.metadata, annotations }, spec: {} });
+      client.seed(Node, node('True'));
     },
   });
   t.after(harness.stop);
@@ -54,7 +71,7 @@ test('GWAPI-1 if an earlier kubelab installed the Gateway API CRDs, only the kin
   ]);
 });
 
-test("GWAPI-2 kubelab's old CRDs are upgraded, and CRDs installed by others are kept", async (t) => {
+test("GWAPI-2 kubelab's old CRDs are upgraded before any node is Ready, and CRDs installed by others are kept", async (t) => {
   const project = 'https://github.com/kubernetes-sigs/gateway-api';
   const release = 'gateway.networking.k8s.io/bundle-version';
   const stored = (at: number, annotations: Record<string, string>) => {

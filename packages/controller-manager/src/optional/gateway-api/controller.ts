@@ -1,13 +1,21 @@
 /**
  * Gateway API installer — installs the Gateway and route CRDs, and the GatewayClass `kubelab`, in a new cluster. This is done once, so
  * that they are not restored after a user has deleted or replaced them. CRDs that an earlier version installed are updated.
- * Reads: namespaces, the Gateway CRD (cache). Writes: customresourcedefinitions, gatewayclasses,
+ * Reads: namespaces, nodes, the Gateway CRD (cache). Writes: customresourcedefinitions, gatewayclasses,
  * a marker annotation on kube-system.
  * Invariants
  *   GWAPI-1  the definitions are installed only once in each cluster
  *   GWAPI-2  a new edition replaces the definitions that kubelab installed, and no others
  */
-import { CustomResourceDefinition, isStatus, type KubeObject, Namespace, resourceType } from '@kubelab/api';
+import {
+  CustomResourceDefinition,
+  isNodeReady,
+  isStatus,
+  type KubeObject,
+  Namespace,
+  Node,
+  resourceType,
+} from '@kubelab/api';
 import { ADDON_YIELDED } from '@kubelab/api/addons';
 import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';
 import { refOf } from '../../shared/objects.ts';
@@ -33,6 +41,7 @@ const CLASS = { metadata: { name: 'kubelab' }, spec: { controllerName: 'kubelab.
 
 export function gatewayApiInstaller({ client, informers, events }: ControllerDeps): ControllerSpec {
   const namespaces = informers.of(Namespace);
+  const nodes = informers.of(Node);
   const gateways = informers.filtered(CustomResourceDefinition, {
     fieldSelector: `metadata.name=gateways.${GROUP}`,
   });
@@ -50,11 +59,17 @@ export function gatewayApiInstaller({ client, informers, events }: ControllerDep
         onUpdate: (old, next) => isOwn(old) && reportReplaced(next),
       });
       namespaces.addHandler({ onAdd: ({ metadata: { name } }) => name === SYSTEM && enqueue(name) });
+      nodes.addHandler({
+        onAdd: (node) => isNodeReady(node) && enqueue(SYSTEM),
+        onUpdate: (old, node) => !isNodeReady(old) && isNodeReady(node) && enqueue(SYSTEM),
+      });
     },
     async reconcile(name) {
       const system = namespaces.get(name);
       const installed = editionOf(system?.metadata.annotations?.[INSTALLED]);
       if (system === undefined || installed >= EDITION) return done;
+      // Wait for a Ready node: the definitions are not needed earlier, and the API server is busy while a lab starts.
+      if (installed === 0 && !nodes.list().some(isNodeReady)) return done;
       await installDefinitions(installed);
       // Creating the GatewayClass fails if the API server does not serve that kind yet. The work queue then retries the key.
       if (installed === 0) await ifFree(() => client.create(GatewayClass, CLASS));
@@ -67,10 +82,10 @@ export function gatewayApiInstaller({ client, informers, events }: ControllerDep
   async function installDefinitions(installed: number): Promise<void> {
     // Import the CRDs lazily. They are large, and are needed only when a new `EDITION` has to be installed.
     const { definitions } = await import('./definitions.ts');
-    const installs = definitions.map(async ({ edition, definition }) => {
+    for (const { edition, definition } of definitions) {
       const { name = '' } = definition.metadata;
       const found = await ifThere(() => client.get(CustomResourceDefinition, { name }));
-      if (found === undefined ? edition <= installed : !isOwn(found)) return; // GWAPI-2
+      if (found === undefined ? edition <= installed : !isOwn(found)) continue; // GWAPI-2
       const { apiVersion, kind } = CustomResourceDefinition;
       const options = { type: 'apply', fieldManager: FIELD_MANAGER } as const;
       try {
@@ -79,8 +94,7 @@ export function gatewayApiInstaller({ client, informers, events }: ControllerDep
         // A user has modified the definition, so leave it alone.
         if (found === undefined || !isStatus(error, 'Conflict', 'Invalid')) throw error;
       }
-    });
-    await Promise.all(installs);
+    }
   }
 }
 
