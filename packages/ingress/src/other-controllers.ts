@@ -70,10 +70,12 @@ export class OtherControllers {
     const own = classes.find(({ metadata }) => metadata.name === flags['ingress-class']);
     if (own?.spec.controller === CONTROLLER) this.#updateDefault(own);
 
-    if (signal.aborted || others.length > 0 === (this.#pods !== undefined)) return;
+    const needsPods = others.length > 0;
+    const watchesPods = this.#pods !== undefined;
+    if (signal.aborted || needsPods === watchesPods) return;
     this.#pods?.stop.abort();
     this.#pods = undefined;
-    if (others.length === 0) return this.#podsChanged();
+    if (!needsPods) return this.#podsChanged();
 
     const informers = createInformers();
     informers.of(Pod).addIndex(BY_PORT, (pod) => webPortsOf(pod).map(String));
@@ -97,7 +99,10 @@ export class OtherControllers {
   #updateDefault(own: Class): void {
     const { name, resourceVersion, annotations: had = {} } = own.metadata;
     const yields = this.#classNames !== '';
-    if (yields ? had[IS_DEFAULT] !== 'true' || WAS_DEFAULT in had : !(WAS_DEFAULT in had)) return;
+    const hasYielded = WAS_DEFAULT in had;
+    const mustYield = yields && !hasYielded && had[IS_DEFAULT] === 'true';
+    const mustRestore = !yields && hasYielded;
+    if (!mustYield && !mustRestore) return;
 
     const message = `IngressClass ${this.#classNames} is installed, so ${name} is no longer the default class`;
     const annotations = { [IS_DEFAULT]: String(!yields), [WAS_DEFAULT]: yields ? 'true' : null };

@@ -153,32 +153,33 @@ export async function nodesReady(
   const expected = expectedNodes(lab).filter((node) => only?.includes(node) ?? true);
   const { hasSystemd, hasBuiltInCni } = describeLab(lab.plan);
   const assignsCidrs = runsControllers(lab.plan, 'nodeipam');
+  const lacksPlugin = (node: Node | undefined) => lacksCniPlugin(node?.status?.conditions);
+  const hasReportedReady = (node: Node) =>
+    isReady(node, started.has(node.metadata.name) ? sinceMs : 0, assignsCidrs);
+
   let withoutPlugin: string[] = [];
   let pluginDueMs: number | undefined;
   await until('all nodes to be Ready', waiter, async () => {
     waiter.failing.awaited = membersOf(lab.plan, 'apiserver');
     const all = await listNodes(lab);
     // With the built-in CNI plugin, keep waiting for nodes that report no plugin. Their runtime may start before it is configured.
-    const nodes = all.filter(({ status }) => !(hasBuiltInCni && lacksCniPlugin(status?.conditions)));
-    withoutPlugin = nodes.flatMap(({ metadata, status }) =>
-      lacksCniPlugin(status?.conditions) ? [metadata.name] : [],
-    );
-    const ready = new Set(
-      nodes
-        .filter((node) => isReady(node, started.has(node.metadata.name) ? sinceMs : 0, assignsCidrs))
-        .map((node) => node.metadata.name),
-    );
+    const nodes = hasBuiltInCni ? all.filter((node) => !lacksPlugin(node)) : all;
+    withoutPlugin = nodes.filter(lacksPlugin).map(({ metadata }) => metadata.name);
+
+    const ready = new Set(nodes.filter(hasReportedReady).map(({ metadata }) => metadata.name));
     const alive = hasSystemd ? await renewedSince(lab, sinceMs) : ready;
     const missing = expected.filter(({ name }) => !ready.has(name) || !alive.has(name));
     waiter.failing.awaited = missing;
     if (missing.length === 0) return undefined;
+
     const first = all.find(({ metadata }) => metadata.name === missing[0]?.name);
     const { message, status } = getCondition(first?.status?.conditions, 'Ready') ?? {};
-    const isWithoutPlugin =
-      lacksCniPlugin(first?.status?.conditions) && missing.every(({ name }) => alive.has(name));
-    pluginDueMs = isWithoutPlugin ? (pluginDueMs ?? performance.now() + CNI_MS) : undefined;
-    if (performance.now() > (pluginDueMs ?? Infinity))
+    const awaitsPlugin = lacksPlugin(first) && missing.every(({ name }) => alive.has(name));
+    pluginDueMs = awaitsPlugin ? (pluginDueMs ?? performance.now() + CNI_MS) : undefined;
+    const isPluginOverdue = pluginDueMs !== undefined && performance.now() > pluginDueMs;
+    if (isPluginOverdue)
       throw new WaitFailure(`${first?.metadata.name} is not ready: ${message} (check its /etc/cni/net.d)`);
+
     // Poll less often in a large lab, because listing many nodes takes CPU time away from the nodes that are still starting.
     if (expected.length > NODES_MAX) await delay(expected.length);
     const reason = status === 'False' && message ? `: ${message}` : '';
