@@ -36,7 +36,7 @@ const run = (name: string, xml: string) => new Map([[name, mergeReports([xml])]]
 
 test("the conformance page shows a run's totals, and explains each failure by its known reason or error message", () => {
   const updated = withResults(page, run('wider', first), []);
-  assert.match(updated, /\(`wider`\) \| 1 of 2 pass, and 1 skip themselves \| \w+ \|$/m);
+  assert.match(updated, /\(`wider`\) \| 1 of 2 pass, and 1 skip themselves \| [\d.]+ \|$/m);
   assert.match(updated, /Pods a \\<b\\> \\\| c \| Not explained yet: timed out & gone \|/);
   const known = [{ case: 'Pods a', reason: 'no such thing' }];
   assert.match(withResults(page, run('wider', first), known), /\| no such thing \|/);
