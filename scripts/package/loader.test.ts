@@ -8,6 +8,7 @@ import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 import { must, withSourceLines } from '@kubelab/component-base';
 import { build } from 'rolldown';
+import { kubelabCommand } from '../../packages/lab/src/self.ts';
 import { CodeCache } from './code-cache.ts';
 
 const LOADER = JSON.stringify(join(import.meta.dirname, 'loader.ts'));
@@ -22,12 +23,14 @@ function bundleOf(t: TestContext, source: string) {
   const write = (text: string) => fs.writeFileSync(join(shared, 'a.js'), text);
   write(source);
 
-  const run = ({ before = '', cache = root } = {}) => {
-    const code = `const { loaderOf, run, setV8Flag } = require(${LOADER});
+  const run = ({ before = '', cache = root, flags = [] as string[] } = {}) => {
+    const code = `const { loaderOf, run } = require(${LOADER});
       const loader = loaderOf(${JSON.stringify(shared)}, ${JSON.stringify(cache)});
       ${before}
       run(loader.load('a.js').main);`;
-    const { stdout, stderr, status } = spawnSync(process.execPath, ['-e', code], { encoding: 'utf8' });
+    const { stdout, stderr, status } = spawnSync(process.execPath, [...flags, '-e', code], {
+      encoding: 'utf8',
+    });
     return { said: stdout.trim(), stderr, status };
   };
   const cached = () => must(new CodeCache(root).read('a.js', crc32(fs.readFileSync(join(shared, 'a.js')))));
@@ -72,12 +75,29 @@ test('an edited file runs at once, even if its length is the same', (t) => {
   assert.equal(bundle.run().said, 'two');
 });
 
-test('cached code is used after a component has changed a V8 flag', (t) => {
+// V8 derives some defaults from other flags, so the default in `node --v8-options` may not undo a change.
+for (const [file, name] of [
+  ['component-base/src/tuning.ts', 'freeCompilationsEarly'],
+  ['component-base/src/tuning.ts', 'keepHeapSmall'],
+  ['component-base/src/tuning.ts', 'optimizeLater'],
+  ['etcd-lite/src/tuning/small-heap.ts', 'keepHeapSmall'],
+] as const)
+  test(`cached code is used after ${name} in ${file} has changed a V8 flag`, (t) => {
+    const bundle = bundleOf(t, plantable('one'));
+    plantCode(bundle, plantable('two'));
+
+    const path = JSON.stringify(join(import.meta.dirname, '../../packages', file));
+    assert.equal(bundle.run({ before: `require(${path}).${name}();` }).said, 'two');
+  });
+
+test("cached code is used with the flags of a lab's processes", (t) => {
   const bundle = bundleOf(t, plantable('one'));
   plantCode(bundle, plantable('two'));
 
-  const before = "setV8Flag('--heap-growing-percent=33', '--heap-growing-percent=0');";
-  assert.equal(bundle.run({ before }).said, 'two');
+  for (const component of ['apiserver', 'etcd-lite', 'kubelet']) {
+    const flags = kubelabCommand([component]).args.slice(0, -1);
+    assert.equal(bundle.run({ flags }).said, 'two', component);
+  }
 });
 
 const DAMAGE: Record<string, (file: string) => unknown> = {

@@ -7,6 +7,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 import { withInitialV8Flags } from '../../packages/component-base/src/v8-flags.ts';
@@ -130,6 +131,8 @@ let loader: Loader | undefined;
 
 /** Returns the loader of this process. A second one would load second copies of the shared modules. */
 export function loaderOf(folder: string, cacheFolder: string | undefined): Loader {
+  // V8 has already sized its heap. With this flag set, it would reject the code that other processes cached.
+  setFlagsFromString('--initial-old-space-size=0');
   return (loader ??= new Loader(folder, cacheFolder));
 }
 

@@ -36,15 +36,9 @@ const STARTUP_MS = 10_000;
  * code that is hot during startup is not needed again, so optimizing it would waste time and memory.
  */
 export function optimizeLater(): void {
-  const counts = [
-    ['--invocation-count-for-maglev=', 3000, 400],
-    ['--invocation-count-for-turbofan=', 20_000, 3000],
-  ] as const;
-
-  for (const [flag, raised, usual] of counts) {
-    setV8Flag(`${flag}${raised}`, `${flag}${usual}`);
-    setTimeout(() => setV8Flag(`${flag}${usual}`, `${flag}${usual}`), STARTUP_MS).unref();
-  }
+  const usual = '--invocation-count-for-maglev=400';
+  setV8Flag('--invocation-count-for-maglev=3000', usual);
+  setTimeout(() => setV8Flag(usual, usual), STARTUP_MS).unref();
 }
 
 const TRIM = { intervalMs: 15_000, growth: 1.1, busyShareMax: 0.1, heapBytesMax: 100 << 20 };
