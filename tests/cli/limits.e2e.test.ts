@@ -86,7 +86,7 @@ suite('input that exceeds a limit is rejected', () => {
 
   test('kubelab up rejects flags and config files that exceed its limits', async () => {
     const up = ['up', '--driver=hollow', '--name=other'];
-    assert.equal(await refuses([...up, '--nodes=1001'], '', /1000/), 2);
+    assert.equal(await refuses([...up, '--nodes=5001'], '', /5000/), 2);
     for (const driver of [[], ['--driver=netns'], ['--driver=docker']])
       assert.equal(await refuses(['up', '--name=other', '--nodes=101', ...driver], '', /100 nodes/), 2);
     assert.equal(await refuses([...up, '--apiservers=10'], '', /9/), 2);

@@ -57,7 +57,7 @@ export function kubeletUntil(onShutdown: Subscribe, onLabStop?: Subscribe): Memb
 const LAB_STOP_MS = 90_000;
 
 /** How many kubelets in one process may join the cluster concurrently. With hundreds, requests would time out and be retried. */
-const JOINING_MAX = 32;
+const JOINING_MAX = 16;
 /**
  * How long a kubelet may hold one of the `JOINING_MAX` slots. If it has not joined by then, perhaps because of a network partition, the
  * next kubelet gets the slot.

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { getCondition, type Lease, lacksCniPlugin, type Node } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
-import type { DriverLab, OpenLab } from '@kubelab/lab';
+import { type DriverLab, inTurns, type OpenLab } from '@kubelab/lab';
 import { patchObject, readApiText } from '@kubelab/lab/api';
 import { gatewayAccess, recordedMarks, recordMarks } from '@kubelab/lab/folder';
 import {
@@ -299,7 +299,7 @@ async function renewedSince(lab: DriverLab, sinceMs: number): Promise<Set<string
 async function labelNodes(lab: OpenLab, changes: Map<string, string>): Promise<void> {
   const nodes = new Map((await listNodes(lab)).map((node) => [node.metadata.name, node]));
   const applied = new Map(Object.entries(await recordedMarks(lab.folder.images)));
-  for (const member of membersOf(lab.plan, 'node')) {
+  await inTurns(membersOf(lab.plan, 'node'), async (member) => {
     const { name } = member;
     const node = nodes.get(name);
     if (node !== undefined && stoppingPatch(node, false) !== undefined) await setStopping(lab, member, false);
@@ -307,8 +307,8 @@ async function labelNodes(lab: OpenLab, changes: Map<string, string>): Promise<v
     const had = applied.get(name) ?? marks;
     const change = node && changedMarksPatch(node, had, marks);
     const patch = (node && marksPatch(node, marks)) ?? change;
-    if (patch !== undefined) await patchObject(lab, `${NODES_PATH}/${name}`, patch);
     if (change !== undefined) changes.set(name, describeMarksChange(had, marks));
-  }
+    if (patch !== undefined) await patchObject(lab, `${NODES_PATH}/${name}`, patch);
+  });
   await recordMarks(lab);
 }

@@ -57,6 +57,8 @@ import { advertiseRegistry } from '../up/registry-hosting.ts';
 
 /** An add-on's pod may be unable to start, for example because its node is stopped. */
 const ADDONS_MS = 30_000;
+/** Thousands of nodes need longer than the usual timeout. */
+const NODE_START_MS = 180;
 
 export interface StartedLab {
   readonly lab: OpenLab;
@@ -106,7 +108,7 @@ export async function startMembers(
 export async function bringUp(
   lab: OpenLab,
   report: Reporter,
-  waitMs = READY_MS,
+  waitMs = Math.max(READY_MS, NODE_START_MS * membersOf(lab.plan, 'node').length),
   undo?: Undo,
 ): Promise<StartedLab> {
   using _umask = standardUmask();

@@ -50,7 +50,8 @@ export const UP_FLAGS = {
   'merge-kubeconfig': toggle('add the lab to ~/.kube/config as its current context; "down" removes it again'),
   wait: {
     type: 'duration',
-    description: 'how long to wait for each of etcd, the nodes and DNS to be ready (default 3m)',
+    description:
+      'how long to wait for each of etcd, the nodes and DNS to be ready (default 3m per 1,000 nodes)',
   },
   yes: toggle('install missing programs without asking (-y)'),
 } as const;

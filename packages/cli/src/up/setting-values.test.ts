@@ -54,7 +54,7 @@ test('each new value that an existing lab ignores gets a notice', async () => {
 test('a value outside its declared range is rejected', () => {
   assert.throws(() => up(['--kept-logs=500MB']), { hint: /use a quantity such as 500Mi/ });
   assert.equal(up(['--kept-logs=0']).keptLogs, '0');
-  assert.throws(() => up(['--nodes=1.5']), { hint: 'use an integer from 1 to 1000' });
+  assert.throws(() => up(['--nodes=1.5']), { hint: 'use an integer from 1 to 5000' });
   assert.throws(() => up(['--history=25h']), { hint: 'use a duration from 1m to 24h' });
   assert.throws(() => up(['--node-memory=1Mi']), { hint: /the minimum is 128Mi/ });
 });

@@ -32,20 +32,28 @@ export function labNetworks(family: LabIpFamily, network: LabNetwork | undefined
   return { clusterCidr: pods.join(','), serviceCidr: services.join(',') };
 }
 
-/** These ranges have room for 1,024 nodes, while the default ones have room for 256. */
-const WIDE_POD_CIDRS: Readonly<Record<string, string>> = {
-  [DEFAULT_POD_CIDRS.IPv4]: '10.244.0.0/14',
-  [DEFAULT_POD_CIDRS.IPv6]: 'fd00:10:244::/54',
+/** The default pod CIDRs have room for 256 nodes, the wide ones for 1,024, and the widest ones for 8,192. */
+const LARGER_POD_CIDRS: Readonly<Record<string, { readonly wide: string; readonly widest: string }>> = {
+  [DEFAULT_POD_CIDRS.IPv4]: { wide: '10.244.0.0/14', widest: '10.224.0.0/11' },
+  [DEFAULT_POD_CIDRS.IPv6]: { wide: 'fd00:10:244::/54', widest: 'fd00:10:244::/51' },
 };
+const WIDE_NODES_MAX = 1024;
 
 /**
  * Enlarges the default pod CIDRs for a very large lab. Each larger range contains the default one, so existing nodes keep their pod CIDRs.
+ * A wide range is not enlarged again, because fixed pod CIDRs are counted from its end.
  */
 export function withRoomFor(nodeCount: number, clusterCidr: string): string {
   if (nodeCount <= NODES_MAX) return clusterCidr;
-  return splitList(clusterCidr)
-    .map((cidr) => WIDE_POD_CIDRS[cidr] ?? cidr)
-    .join(',');
+
+  const cidrs = splitList(clusterCidr);
+  const size = nodeCount > WIDE_NODES_MAX ? 'widest' : 'wide';
+  if (size === 'widest' && Object.values(LARGER_POD_CIDRS).some(({ wide }) => cidrs.includes(wide)))
+    throw new UsageError(
+      `the lab's pod range ${clusterCidr} has room for ${WIDE_NODES_MAX} nodes`,
+      `create another lab with "--nodes ${nodeCount}"`,
+    );
+  return cidrs.map((cidr) => LARGER_POD_CIDRS[cidr]?.[size] ?? cidr).join(',');
 }
 
 function subnets(

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { must } from '@kubelab/component-base';
 import { SMALL_LAB, testAllocator, testPlan } from '../testing/plans.ts';
 import { memberCommand } from './member-command.ts';
 import { asRanges, listNames, namesOf } from './member-ranges.ts';
 import { type LabPlan, membersOf } from './plan.ts';
 import { extendPlan, relocatePlan } from './planning.ts';
 import { clocksOf, clocksOfLab } from './timings.ts';
+import { HOLLOW_NODES_MAX } from './up-settings.ts';
 
 const hollow = (nodes: number) => testPlan({ driver: 'hollow', nodes });
 
@@ -33,6 +35,28 @@ suite('many nodes', () => {
     assert.equal(testPlan({ ...large, network: { podSubnet: '10.0.0.0/12' } }).clusterCidr, '10.0.0.0/12');
   });
 
+  test('every node of the largest lab has a pod CIDR within the pod network', () => {
+    const plan = testPlan({ driver: 'hollow', ipFamily: 'dual', nodes: HOLLOW_NODES_MAX });
+    const last = must(membersOf(plan, 'node').at(-1));
+
+    assert.equal(plan.clusterCidr, '10.224.0.0/11,fd00:10:244::/51');
+    assert.ok(
+      memberCommand(plan, last, { config: '', data: '' }).includes(
+        '--pod-cidr=10.236.120.0/24,fd00:10:244:c78::/64',
+      ),
+    );
+  });
+
+  test('a lab cannot outgrow a wide pod network, because the pod CIDRs of its nodes would change', () => {
+    const grow = (from: number, nodes: number) =>
+      extendPlan(hollow(from), { ...SMALL_LAB, driver: 'hollow', nodes }, testAllocator()).clusterCidr;
+
+    assert.equal(grow(101, 1024), '10.244.0.0/14');
+    assert.throws(() => grow(101, 1025), /has room for 1024 nodes/);
+    assert.equal(grow(100, 1025), '10.224.0.0/11');
+    assert.equal(grow(1025, 1026), '10.224.0.0/11');
+  });
+
   test('gives the nodes of a large new lab fixed pod CIDRs, but not nodes that are added later', () => {
     const request = { ...SMALL_LAB, driver: 'hollow', ipFamily: 'dual' } as const;
     const plan = extendPlan(
@@ -50,8 +74,8 @@ suite('many nodes', () => {
   test('Leases last longer in labs of more than 100 nodes', () => {
     assert.deepEqual(clocksOfLab(hollow(100)), clocksOf('lab'));
     assert.deepEqual(
-      [101, 400, 1000].map((nodes) => clocksOfLab(hollow(nodes)).nodeLease),
-      [8, 16, 28],
+      [101, 400, 1000, 5000].map((nodes) => clocksOfLab(hollow(nodes)).nodeLease),
+      [8, 16, 28, 140],
     );
     assert.deepEqual(clocksOfLab({ ...hollow(1000), timings: 'kubernetes' }), clocksOf('kubernetes'));
   });

@@ -1,4 +1,5 @@
 /** A lab's plan lists its members and their addresses. `planning.ts` creates it, and it is stored in the lab's folder. Pure. */
+import { oncePer } from '@kubelab/component-base';
 import { addressAt, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import type { AddonPods } from './addon-pods.ts';
 import type { Gap } from './gaps.ts';
@@ -185,8 +186,11 @@ export function hostAddress(plan: Pick<LabPlan, 'memberCidr'>, lastByte: number)
   return `${plan.memberCidr.split('.').slice(0, 3).join('.')}.${lastByte}`;
 }
 
+/** Cached, because each node's command line depends on the other members, and there may be thousands of nodes. */
+const byKind = oncePer((members: readonly MemberPlan[]) => Map.groupBy(members, ({ kind }) => kind));
+
 export function membersOf(plan: LabPlan, kind: MemberKind): MemberPlan[] {
-  return plan.members.filter((member) => member.kind === kind);
+  return byKind(plan.members).get(kind)?.slice() ?? [];
 }
 
 export function balancerOf(plan: LabPlan): MemberPlan {
@@ -232,5 +236,5 @@ const SMALL_LAB_NODES_MAX = 100;
 
 /** Reports whether a lab has so many nodes that its processes need other heap sizes and another startup order. */
 export function isLargeLab(members: readonly MemberPlan[]): boolean {
-  return members.filter(({ kind }) => kind === 'node').length > SMALL_LAB_NODES_MAX;
+  return (byKind(members).get('node')?.length ?? 0) > SMALL_LAB_NODES_MAX;
 }

@@ -70,7 +70,8 @@ const CLOCKS: Readonly<Record<Exclude<Timings, 'light' | 'repair'>, Clocks>> = {
 /** The target rate of Lease renewals across all nodes. Each renewal is a write to etcd, so nodes in a larger lab renew less often. */
 const RENEWALS_PER_SECOND = 100;
 /**
- * The maximum factor by which node timings are slowed down. With a larger factor, detecting a dead node would take nearly half a minute.
+ * The maximum factor by which node timings are slowed down, for each thousand nodes. With a larger factor, detecting one
+ * of 1,000 nodes as dead would take nearly half a minute.
  */
 const SLOWDOWN_MAX = 7;
 
@@ -96,7 +97,10 @@ export function clocksOfLab(plan: LabPlan): Clocks {
   // wake-ups in a light lab.
   if (plan.timings === 'light' && membersOf(plan, 'etcd').length === 1)
     return { ...clocksOf('light'), storeHeartbeatMs: 1000, storeElectionMs: 5000 };
-  const slowdown = Math.min(SLOWDOWN_MAX, Math.ceil(membersOf(plan, 'node').length / RENEWALS_PER_SECOND));
+
+  const nodes = membersOf(plan, 'node').length;
+  const slowdownMax = Math.ceil(SLOWDOWN_MAX * Math.max(1, nodes / 1000));
+  const slowdown = Math.min(slowdownMax, Math.ceil(nodes / RENEWALS_PER_SECOND));
   return plan.timings === 'lab' && slowdown > 1 ? withSlowerNodes(slowdown) : clocksOf(plan.timings);
 }
 

@@ -40,7 +40,7 @@ export interface Setting {
 export type Component = 'etcd' | 'apiserver' | 'scheduler' | 'controller-manager' | 'kubelet' | 'kube-proxy';
 
 /** The maximum number of hollow nodes. It is higher than `NODES_MAX`, because hollow nodes share processes and need no addresses. */
-export const HOLLOW_NODES_MAX = 1000;
+export const HOLLOW_NODES_MAX = 5000;
 export const CONTROL_PLANE_MAX = 9;
 export const DRIVER_NAMES = ['docker', 'netns', 'hollow'] as const;
 export const IP_FAMILIES = ['ipv4', 'ipv6', 'dual'] as const;
@@ -165,7 +165,7 @@ export const SETTINGS = {
     onChange: 'adds',
     hasNoField: true,
     description:
-      'the number of nodes (default 3, at most 100, or 1000 hollow ones); a higher number adds nodes to a running lab',
+      'the number of nodes (default 3, at most 100, or 5000 hollow ones); a higher number adds nodes to a running lab',
   },
   nodePrefix: { key: 'nodePrefix', onChange: 'stored' },
   nodeCpu: {
