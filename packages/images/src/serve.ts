@@ -3,6 +3,7 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { contentsOf } from '@kubelab/api/image-contents';
 import { errorMessage } from '@kubelab/component-base';
+import { freeChunks } from '@kubelab/component-base/free-chunks';
 import { type ImageStore, type ManifestEntry, normalizeImage, plainArchive } from '@kubelab/lab/images';
 import type { CacheOptions, CacheServer } from './cache/serve.ts';
 import { HostImages } from './host-images.ts';
@@ -106,7 +107,11 @@ async function respond(path: string, copy: Copy, response: ServerResponse): Prom
     case '/v1/images/origin':
       return send({ isFromRegistry: (await copy.isFromRegistry?.()) ?? false });
     case '/v1/images/save':
-      return pipeline(await copy.open(), response.writeHead(200, { 'content-type': 'application/x-tar' }));
+      return pipeline(
+        await copy.open(),
+        freeChunks,
+        response.writeHead(200, { 'content-type': 'application/x-tar' }),
+      );
     default:
       response.writeHead(404).end();
   }

@@ -4,6 +4,7 @@ import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { freeChunks } from '@kubelab/component-base/free-chunks';
 import { imageConfig } from '@kubelab/lab/images';
 import { failingWith, findProgram, NOT_INSTALLED, run } from '@kubelab/lab/processes';
 import { type Pack, pack } from 'tar-stream';
@@ -46,7 +47,7 @@ export async function openToolbox(): Promise<Readable> {
   const contents = await findContents();
   // The archive needs the layer's size before its content, so the layer is packed twice.
   let size = 0;
-  for await (const chunk of layerOf(contents)) size += (chunk as Buffer).length;
+  for await (const chunk of freeChunks(layerOf(contents))) size += chunk.length;
   return packed(async (archive) => {
     const hash = createHash('sha256');
     const layer = layerOf(contents).on('data', (chunk: Buffer) => hash.update(chunk));

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { readAtMost } from '@kubelab/component-base';
+import { freeChunks } from '@kubelab/component-base/free-chunks';
 import { RegistryStore } from './store.ts';
 
 const MANIFEST_BYTES_MAX = 4 << 20;
@@ -81,7 +82,7 @@ export function serveRegistry(store: RegistryStore) {
       'docker-content-digest': digest,
     });
     if (request.method === 'HEAD') response.end();
-    else await pipeline(store.readBlob(digest), response);
+    else await pipeline(store.readBlob(digest), freeChunks, response);
   }
 
   async function upload(

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { ifMissing } from '@kubelab/component-base/errors';
+import { freeChunks } from '@kubelab/component-base/free-chunks';
 
 const DIGEST = /^sha256:[0-9a-f]{64}$/;
 const DIGEST_FILE = /^sha256-[0-9a-f]{64}$/;
@@ -55,7 +56,7 @@ export class RegistryStore {
   async append(id: string, content: Readable): Promise<number | undefined> {
     const path = this.#upload(id);
     if ((await stat(path).catch(ifMissing)) === undefined) return undefined;
-    await pipeline(content, createWriteStream(path, { flags: 'a', flush: true }));
+    await pipeline(content, freeChunks, createWriteStream(path, { flags: 'a', flush: true }));
     return (await stat(path)).size;
   }
 
@@ -63,7 +64,7 @@ export class RegistryStore {
   async finish(id: string, digest: string): Promise<boolean> {
     const path = this.#upload(id);
     const hash = createHash('sha256');
-    await pipeline(createReadStream(path), hash);
+    await pipeline(createReadStream(path), freeChunks, hash);
     if (`sha256:${hash.digest('hex')}` !== digest) {
       await rm(path, { force: true });
       return false;

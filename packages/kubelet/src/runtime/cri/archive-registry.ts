@@ -10,6 +10,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Clock } from '@kubelab/component-base';
 import { ARCHIVE_REGISTRY } from '@kubelab/component-base/default-networks';
 import { harmless } from '@kubelab/component-base/errors';
+import { freeChunks } from '@kubelab/component-base/free-chunks';
 import { http } from '@kubelab/component-base/http';
 import { extract } from 'tar-stream';
 import { digestName } from '../by-digest.ts';
@@ -73,7 +74,9 @@ export async function serveArchive(
         .end(manifest);
     } else if (blob !== undefined) {
       response.writeHead(200, { 'content-length': blob.size });
-      pipeline(createReadStream(blob.path), response).catch(harmless('the image pull reports the error'));
+      pipeline(createReadStream(blob.path), freeChunks, response).catch(
+        harmless('the image pull reports the error'),
+      );
     } else response.writeHead(url === '/v2/' ? 200 : 404).end();
   });
   await listenWhenFree(server, address, clock);
@@ -119,7 +122,7 @@ async function unpack(tar: Readable, folder: string) {
         yield chunk;
       }
     };
-    await pipeline(measure, createWriteStream(path));
+    await pipeline(measure, freeChunks, createWriteStream(path));
     const [digest, size] = [`sha256:${sum.digest('hex')}`, entry.header.size ?? 0];
     files.set(normalize(name), { path, digest, size, compression: COMPRESSIONS[magic] ?? '' });
   }

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { harmless } from '@kubelab/component-base/errors';
+import { freeChunks } from '@kubelab/component-base/free-chunks';
 import { ARCH, type RegistryCredentials, RuntimeError } from '../../core/runtime.ts';
 
 /** containerd's namespace for Kubernetes. */
@@ -49,7 +50,7 @@ export class Ctr {
       problem = (problem + chunk.toString('utf8')).slice(-ERROR_CHARS_MAX);
     });
     const ended = exitOf(child);
-    const sent = input === undefined ? child.stdin.end() : pipeline(input, child.stdin);
+    const sent = input === undefined ? child.stdin.end() : pipeline(input, freeChunks, child.stdin);
     const [code, written] = await Promise.allSettled([ended, sent]);
     if (code.status === 'rejected') throw code.reason;
     if (code.value !== 0)
