@@ -7,7 +7,8 @@ import { bestDriver } from '../support/drivers.ts';
 import { type LabProcess, labProcesses } from '../support/lab-processes.ts';
 import { cpuSeconds, pssMegabytes } from '@kubelab/component-base/processes';
 
-const SETTLE_S = 15;
+/** A process saves its compiled code and returns unused memory during its first half minute. */
+const SETTLE_S = 35;
 const WINDOW_S = 20;
 const HOUR_S = 3600;
 const DEMO_MS = 300_000;
