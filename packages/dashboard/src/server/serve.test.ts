@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { once } from 'node:events';
 import { after, before, suite, test } from 'node:test';
 import { realClock, silentLogger } from '@kubelab/component-base';
-import { makeKey, visitSecret } from '@kubelab/ui-common/access-key';
+import { KEY_VALID_MS, makeKey, visitSecret } from '@kubelab/ui-common/access-key';
 import { TUTOR_KEY_HEADER, TUTOR_PATH } from '@kubelab/ui-common/lesson';
 import { WebSocket } from 'ws';
 import { VISIT_VALID_MS } from '../core/visitor.ts';
@@ -112,6 +112,11 @@ suite('the dashboard server', () => {
     }
     assert.equal((await fetch(`${base}/?key=abc.def`)).status, 403);
     assert.equal(asked.length, 0);
+  });
+
+  test('the page for an expired key says how to get a new one, also with only Compose', async () => {
+    const response = await fetch(`${base}/?key=${makeKey(secret, realClock.now() - 2 * KEY_VALID_MS)}`);
+    assert.match(await response.text(), /has expired.*kubelab open.*docker compose restart dashboard-1/);
   });
 
   test("DASH-3 API responses are sandboxed, and the browser's cookies are not forwarded to the API", async () => {

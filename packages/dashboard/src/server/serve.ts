@@ -101,10 +101,16 @@ export function createDashboardServer(deps: ServeDeps): Server {
         ? 'The access key in this address has expired.'
         : 'The access key in this address is not valid for this lab.';
     const name = deps.lab === 'lab' ? '' : ` --name ${deps.lab}`;
+    // A Compose lab always has the default name, and its user may not have Node.js.
+    const withCompose =
+      deps.lab === 'lab'
+        ? '<p>With Compose, run <code>docker compose restart dashboard-1</code>. ' +
+          'The new address is the last one in <code>docker compose logs dashboard-1</code>.</p>'
+        : '';
     site.plain(
       response,
       403,
-      `<p>${why}</p><p>Run <code>./kubelab open${name}</code> to get a new address.</p>`,
+      `<p>${why}</p><p>Run <code>./kubelab open${name}</code> to get a new address.</p>${withCompose}`,
     );
   }
 

@@ -151,6 +151,10 @@ function Gate({ problem }: { problem: ApiError }) {
         <>
           <p>To get a new address with an access key, run:</p>
           <pre>./kubelab open</pre>
+          <p>
+            With Compose, run <code>docker compose restart dashboard-1</code>. The new address is the last one
+            in <code>docker compose logs dashboard-1</code>.
+          </p>
         </>
       ) : (
         <p>It may be stopped or still starting. The dashboard reconnects automatically.</p>
