@@ -9,6 +9,7 @@ import {
   type Advice,
   type AnyObject,
   because,
+  CHECK_FINALIZER_OWNER,
   CHECK_CONTROLLER,
   type Explanation,
   type Facts,
@@ -159,7 +160,7 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
   ]);
   const command = kubectl(facts, 'patch', address(facts), '--type=json', '-p', removal);
   const remove = change('remove-finalizer', command);
-  const next = advise`Start the controller that owns this finalizer. As a last resort, remove it with ${remove}.`;
+  const next = advise`${CHECK_FINALIZER_OWNER} As a last resort, remove it with ${remove}.`;
   return because('finalizer', removed, held, next);
 }
 

@@ -125,6 +125,8 @@ export function waitThen(step: string, condition = 'nothing changes'): Advice {
 }
 
 export const CHECK_CONTROLLER = waitThen('check with `kubelab status` that a controller manager is running.');
+export const CHECK_FINALIZER_OWNER =
+  'Start the controller that owns this finalizer, or read its log if it is already running.';
 
 /** Builds an explanation, omitting evidence that is undefined. */
 export function because(

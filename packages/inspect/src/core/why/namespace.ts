@@ -8,6 +8,7 @@ import { advise, change } from './changes.ts';
 import { deletionRules, whyAwaited } from './deletion.ts';
 import {
   because,
+  CHECK_FINALIZER_OWNER,
   CHECK_CONTROLLER,
   type Explanation,
   type Facts,
@@ -152,6 +153,6 @@ function whySpecFinalizer(facts: Known<Namespace>): Explanation | undefined {
     'finalizer',
     answer,
     [`spec.finalizers: ${all.join(', ')}`],
-    advise`Start the controller that owns this finalizer. As a last resort, remove it with ${remove}.`,
+    advise`${CHECK_FINALIZER_OWNER} As a last resort, remove it with ${remove}.`,
   );
 }
