@@ -43,7 +43,9 @@ async function withDriver(folder: LabFolder, state: LabState | undefined): Promi
   if (state === undefined) {
     const others = await labNames();
     const hint =
-      others.length === 0 ? 'run "kubelab up" to create one' : `existing labs: ${others.join(', ')}`;
+      others.length === 0
+        ? 'run "kubelab up" to create one'
+        : `existing labs: ${others.join(', ')}. Select one with --name`;
     throw new UsageError(`no lab "${folder.name}"`, hint);
   }
   return { folder, state, plan: state.plan, driver: await driverOf(state.plan.driver, folder) };
