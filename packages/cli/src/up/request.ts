@@ -1,3 +1,4 @@
+import { compareQuantities, isQuantity } from '@kubelab/api/quantity';
 import { UsageError } from '@kubelab/component-base';
 import {
   controlPlaneNodes,
@@ -135,12 +136,17 @@ export function ignoredSettings(flags: UpFlags, config: LabConfig, plan: LabPlan
     ['serviceSubnet', config.network?.serviceSubnet, plan.serviceCidr],
     ['dnsDomain', config.network?.dnsDomain, plan.clusterDomain],
   ]
-    .filter(([, wanted, kept]) => wanted !== undefined && String(wanted).replaceAll(' ', '') !== String(kept))
+    .filter(([, wanted, kept]) => wanted !== undefined && !isSameValue(wanted, kept))
     .map(
       ([name, wanted, kept]) =>
         `${name} "${wanted}" is ignored, because it applies only to new labs; lab "${plan.name}" keeps ` +
         (kept === undefined ? 'the default' : `"${kept}"`),
     );
+}
+
+function isSameValue(wanted: unknown, kept: unknown): boolean {
+  if (isQuantity(wanted) && isQuantity(kept)) return compareQuantities(wanted, kept) === 0;
+  return String(wanted).replaceAll(' ', '') === String(kept);
 }
 
 /** Version 0.4 ignored k3s's `--flannel-backend`, and its labs must still start with the same file. */

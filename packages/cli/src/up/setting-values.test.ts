@@ -40,6 +40,7 @@ test('each new value that an existing lab ignores gets a notice', async () => {
     ignoredSettings(flags, await configOfText(file, 'lab.yaml'), up([]));
   const same = '{apiPort: 6443, network: {podSubnet: 10.244.0.0/16, dnsDomain: cluster.local}}';
   assert.deepEqual(await ignored({ timings: 'lab', 'node-cpu': '4', nodes: 5 }, same), []);
+  assert.deepEqual(await ignored({ 'node-cpu': '4000m', 'node-memory': '4096Mi' }, same), []);
   assert.deepEqual(await ignored({ 'node-cpu': '8' }, same), [
     '--node-cpu "8" is ignored, because it applies only to new labs; lab "lab" keeps "4"',
   ]);
