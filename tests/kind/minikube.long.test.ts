@@ -106,10 +106,14 @@ suite('a course for minikube on a lab with the docker driver', { skip, timeout: 
     await output(`minikube image rm copy:1 missing:1; kubectl run copy --image copy:1 --image-pull-policy Never
       kubectl wait pod/copy --for 'jsonpath={.status.containerStatuses[0].state.waiting.reason}=ErrImageNeverPull'
       kubectl expose pod copy --type NodePort --port 80`);
-    assert.equal((await run('minikube service copy --url --wait 0')).code, 115);
+    const withoutPod = await run('minikube service copy --url --wait 0');
+    assert.equal(withoutPod.code, 115);
+    assert.match(withoutPod.stderr, /with --wait SECONDS/);
+    await output('kubectl expose pod copy --name inner --port 80');
+    assert.equal((await run('minikube service inner --wait 0')).code, 115);
     assert.equal((await run('minikube image save copy:1 copy.tar || test -s copy.tar && exit 9')).code, 9);
     assert.match((await run('minikube image load 127.0.0.1:1/absent:1')).stderr, /and cannot be pulled/);
-    await output('kubectl delete pod,svc copy');
+    await output('kubectl delete pod/copy svc/copy svc/inner');
   });
 
   test('ip, service, tunnel and the ingress add-on lead to the pod', async () => {

@@ -12,6 +12,8 @@ import { closeTunnel, openTunnel } from '../minikube/tunnel.ts';
 import { tell, warn } from '../terminal.ts';
 import { open, openBrowser } from './open.ts';
 
+type ServiceUrls = Awaited<ReturnType<typeof serviceUrls>>[number];
+
 export const NETWORK_HANDLERS: Handlers<'ip' | 'service' | 'service list' | 'tunnel' | 'dashboard'> = {
   async ip({ profile, flags }) {
     const lab = await openRunning(profile);
@@ -42,6 +44,7 @@ export const NETWORK_HANDLERS: Handlers<'ip' | 'service' | 'service list' | 'tun
       // On Linux, minikube exits here, so a script that captures the output does not expect to wait.
       if (flags.url === true && !process.stdout.isTTY && !(await isNetworkHidden(lab)))
         return warn(`warning: the Service "${first.name}" has no node port: use "kubectl port-forward"`);
+      await requirePod(lab, first, flags.wait);
       const target = [`svc/${first.name}`, '--namespace', namespace, '--name', lab.plan.name];
       return open.run([...target, ...(flags.url === true ? ['--url'] : [])]);
     }
@@ -52,17 +55,7 @@ export const NETWORK_HANDLERS: Handlers<'ip' | 'service' | 'service list' | 'tun
     process.stdout.write(
       flags.url === true ? urls.map((url) => `${url}\n`).join('') : serviceTable(services),
     );
-    for (const { name, selector, ports } of services)
-      if (
-        selector &&
-        ports.length > 0 &&
-        !(await hasRunningPod(lab, namespace, selector, (flags.wait ?? 2) * 1000))
-      )
-        throw new ExitError(
-          EXIT.noService,
-          `no running pod for service ${name} found`,
-          `run "kubectl get pods -n ${namespace} -l ${selector}", or wait longer with --wait SECONDS`,
-        );
+    for (const service of services) if (service.ports.length > 0) await requirePod(lab, service, flags.wait);
     if (flags.url !== true && process.stdout.isTTY) for (const url of urls) openBrowser(url);
     return 0;
   },
@@ -110,6 +103,19 @@ function ingressNote({ plan }: OpenLab): string {
   return web === undefined ? '' : `Ingresses respond on ports ${web} and ${webTls} of ${LOOPBACK}.`;
 }
 
+async function requirePod(
+  lab: OpenLab,
+  { namespace, name, selector }: ServiceUrls,
+  seconds = 2,
+): Promise<void> {
+  if (selector && !(await hasRunningPod(lab, namespace, selector, seconds * 1000)))
+    throw new ExitError(
+      EXIT.noService,
+      `no running pod for service ${name} found`,
+      `run "kubectl get pods -n ${namespace} -l ${selector}", or wait longer with --wait SECONDS`,
+    );
+}
+
 function noService(name: string, namespace: string): ExitError {
   const hint =
     namespace === 'ingress-nginx'
@@ -118,7 +124,7 @@ function noService(name: string, namespace: string): ExitError {
   return new ExitError(EXIT.noService, `Service "${name}" was not found in namespace "${namespace}"`, hint);
 }
 
-function serviceTable(services: Awaited<ReturnType<typeof serviceUrls>>): string {
+function serviceTable(services: readonly ServiceUrls[]): string {
   const rows = services.flatMap(({ namespace, name, ports }) =>
     ports.length === 0
       ? [[namespace, name, 'No node port']]

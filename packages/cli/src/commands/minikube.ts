@@ -247,12 +247,15 @@ const HANDLERS: Handlers<CommandName> = {
 export const minikube: Command = {
   syntax: syntaxOf(MINIKUBE, 'profile', async () => (await profileLabs()).map(({ plan }) => profileOf(plan))),
   async run(argv) {
+    let call: ReturnType<typeof readCall> | undefined;
     try {
-      return (await runCall(readCall(argv))) ?? 0;
+      call = readCall(argv);
+      return (await runCall(call)) ?? 0;
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       const text = `Error: ${errorMessage(error)}${error.hint === undefined ? '' : `\nHint: ${error.hint}`}`;
-      warn(withMinikubeFlags(text));
+      // An invalid command line and an `ExitError` already name the flags as the user types them.
+      warn(call === undefined || error instanceof ExitError ? text : withMinikubeFlags(text));
       return exitCodeOf(error);
     }
   },

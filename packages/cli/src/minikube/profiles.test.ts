@@ -3,8 +3,9 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
-import { LabFolder, labNames } from '@kubelab/lab';
+import { LabFolder, labNames, openLab } from '@kubelab/lab';
 import type { LabPlan } from '@kubelab/lab/plan';
+import { minikube } from '../commands/minikube.ts';
 import { SILENT } from '../reporter.ts';
 import { install } from '../stand-in/install.ts';
 import { reachableAddress } from './addresses.ts';
@@ -76,6 +77,20 @@ test('ip is loopback if the engine is in a virtual machine or rootless', async (
     await writeFile(join(home, 'docker'), `#!/bin/sh\necho '${answer}'`, { mode: 0o755 });
     assert.equal(await reachableAddress(await openProfile('minikube')), '127.0.0.1');
   }
+});
+
+test("a kubelab command without --name says how to select minikube's lab", async () => {
+  await writeLab('minikube', 'minikube');
+  await assert.rejects(openLab('course'), { hint: /: minikube\. Select one with --name$/ });
+});
+
+test('an invalid command line is reported with the flags that the user typed', async (t) => {
+  const write = t.mock.method(process.stderr, 'write', () => true);
+  assert.equal(await minikube.run(['service', 'web', '--wait', 'long']), 14);
+  assert.equal(await minikube.run(['start', '--runtime', 'docker']), 14);
+  const [wait, runtime] = write.mock.calls.map((call) => String(call.arguments[0]));
+  assert.match(wait ?? '', /--wait(?!-)/);
+  assert.match(runtime ?? '', /unknown flag: --runtime/);
 });
 
 test('--install does not replace a real minikube', async () => {

@@ -16,6 +16,12 @@ export function readCall(argv: readonly string[]) {
     if (call.flags['help'] !== true) requireWords(call.path, call.words);
     return { ...call, notices: noticesOf(decisionsOf(MINIKUBE, path), call.flags) };
   } catch (error) {
+    if (path === 'kubectl' && !argv.includes('--'))
+      throw new UsageError(
+        errorMessage(error),
+        'put "--" before the arguments of kubectl, as in "minikube kubectl -- get pods -A"',
+      );
+
     const instead = `see "${`minikube ${path}`.trim()} --help" for what kubelab supports`;
     const own = error instanceof UsageError ? error.hint : undefined;
     throw new UsageError(

@@ -29,6 +29,7 @@ test('what is not supported fails, and names an alternative', () => {
     ['-b localkube start', /kubeadm/],
     ['addons configure metallb', /skip this step/],
     ['addons enable', /ADDON/],
+    ['kubectl get pods -A', /"minikube kubectl -- get pods -A"/],
     ['delete dev', /minikube delete --help/],
     ['node add --control-plane', /--ha/],
     ['start --gpus all', /cannot use GPUs/],
