@@ -40,6 +40,22 @@ const ENGINES = {
 
 const SIZE = '--light --nodes 2 --node-memory 2Gi --timings light --wait 15m';
 
+/** A `docker` command that creates outdated containers like those of 0.5.0, which had no volumes for a node's folders. */
+const OLD_DOCKER = `#!/bin/sh
+for word; do
+  shift
+  case $previous:$word in
+    *:--mount | --mount:type=volume,source=*-node-?_*) ;;
+    --mount:*) set -- "$@" --mount "$word" ;;
+    --label:kubelab.spec=*) set -- "$@" kubelab.spec=outdated ;;
+    *) set -- "$@" "$word" ;;
+  esac
+  previous=$word
+done
+exec /usr/bin/docker "$@"
+`;
+const NODE_FILES = '/var/lib/shop/db /root/db /home/ada/db /data/db /opt/db';
+
 /**
  * Tests a lab on an engine other than rootful Docker. With a rootless engine, the user has no sudo rights and is not in the `docker` group.
  */
@@ -69,7 +85,12 @@ export function otherEnginePart(guest: Guest, name: keyof typeof ENGINES): void 
       await guest.ok(login, commands.join(' && '));
     });
 
-  checkUp(lab);
+  step('a wrapper makes the first containers look outdated', async () => {
+    await guest.ok(login, 'mkdir -p ~/old && cat >~/old/docker && chmod +x ~/old/docker', {
+      input: OLD_DOCKER,
+    });
+  });
+  checkUp({ ...lab, up: `PATH=~/old:$PATH ${lab.up}` });
 
   step('pods of a loaded image run, and are reached through DNS, a Service and an Ingress', async () => {
     await guest.ok(login, `./kubelab load ${ARCHIVES.web.path}`);
@@ -82,6 +103,25 @@ export function otherEnginePart(guest: Guest, name: keyof typeof ENGINES): void 
     assert.equal(await lab.cluster.exec(await onlyPod(lab, 'web'), limits), `${2 ** 26}\n50000 100000\n`);
     const write = 'echo kept >/data/file; cat /data/file';
     assert.equal(await lab.cluster.exec(await onlyPod(lab, 'keeper'), write), 'kept\n');
+  });
+
+  step("an update replaces a node's container, and keeps its files", async () => {
+    const onNode = (script: string) => guest.ok(login, `./kubelab shell node-1 -- sh -ec '${script}'`);
+    const mounts = () => guest.ok(login, `${docker} inspect --format '{{json .Mounts}}' lab-node-1`);
+    const describe = `stat -c "%n %a %u:%g" ${NODE_FILES}; md5sum ${NODE_FILES}`;
+    await onNode(
+      `for file in ${NODE_FILES}; do seq 1000 | install -D -m 640 -o 56 -g 78 /dev/stdin $file; done`,
+    );
+    const before = await onNode(describe);
+    assert.doesNotMatch(await mounts(), /node-1_var/);
+
+    await guest.ok(login, './kubelab stop');
+    await guest.ok(login, lab.up);
+
+    assert.match(await mounts(), /node-1_var/);
+    assert.equal(await onNode(describe), before);
+    await webAnswers(lab);
+    assert.equal(await lab.cluster.exec(await onlyPod(lab, 'keeper'), 'cat /data/file'), 'kept\n');
   });
 
   checkOomKill(lab);
