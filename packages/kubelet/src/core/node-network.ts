@@ -1,14 +1,22 @@
 /** Computes a node's routes and nftables rules. This module only returns them, and does not apply them. */
 import type { PortMapping } from './runtime.ts';
 import type { NodeObject, PodObject } from './types.ts';
-import { hostPort, type IpFamily, ipFamilyOf, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
+import { DEFAULT_POD_CIDRS } from '@kubelab/component-base/default-networks';
+import {
+  hostPort,
+  type IpFamily,
+  ipFamilyOf,
+  ofFamily,
+  parseNetwork,
+  splitList,
+} from '@kubelab/component-base/ip';
 
 const FAMILIES = ['IPv4', 'IPv6'] as const;
 
 export interface Route {
   /** The pod CIDR of a node. */
   readonly cidr: string;
-  /** The InternalIP of that node. */
+  /** The InternalIP of that node, or empty if the CIDR is unreachable. */
   readonly via: string;
 }
 
@@ -22,6 +30,18 @@ export function wantedRoutes(nodes: readonly NodeObject[], selfName: string): Ro
       return via === undefined || parseNetwork(cidr) === undefined ? [] : [{ cidr, via }];
     });
   });
+}
+
+/**
+ * Returns the routes that reject packets for pods whose node is not known yet. The default route would take them
+ * to the host, and from there to another lab with the same pod network. A custom pod network gets no such route,
+ * because it may contain the host's own network.
+ */
+export function fallbackRoutes(clusterCidr: string): Route[] {
+  const cidrs = splitList(clusterCidr);
+  return Object.values(DEFAULT_POD_CIDRS).flatMap((cidr) =>
+    cidrs.includes(cidr) ? [{ cidr, via: '' }] : [],
+  );
 }
 
 export function internalIp(node: NodeObject, family: IpFamily): string | undefined {

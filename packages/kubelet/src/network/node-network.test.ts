@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@kubelab/component-base';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
+import { fallbackRoutes } from '../core/node-network.ts';
 import type { NodeObject, PodObject } from '../core/types.ts';
 import { NodeNetwork } from './node-network.ts';
 
@@ -35,7 +36,8 @@ test('NET-1 the kubelet changes only its own routes and nftables table, and does
         return JSON.stringify(kernel);
       }
       commands.push(program === 'nft' ? `${text} ${/^table \S+ \S+/.exec(input)?.[0]}` : text);
-      const [, action, cidr = '', , gateway = ''] = args;
+      const [, action, cidr = '', word, via = ''] = args.filter((each) => each !== 'unreachable');
+      const gateway = word === 'via' ? via : '';
       kernel = kernel.filter(({ dst }) => dst !== cidr);
       if (action === 'replace') kernel.push({ dst: cidr, gateway });
       return '';
@@ -48,8 +50,9 @@ test('NET-1 the kubelet changes only its own routes and nftables table, and does
     return commands.splice(0);
   };
 
-  await eventually('the first pass', () => commands.length === 3);
+  await eventually('the first pass', () => commands.length === 4);
   assert.deepEqual(await settleAndTake(), [
+    'ip route replace unreachable 10.244.0.0/16 metric 65535 proto 201',
     'ip route replace 10.244.2.0/24 via 192.0.2.2 proto 201',
     'ip route del 10.244.9.0/24 proto 201',
     'nft -f - table ip kubelab-kubelet',
@@ -60,13 +63,22 @@ test('NET-1 the kubelet changes only its own routes and nftables table, and does
 
   kernel = []; // the interface was removed and created again
   await clock.advance(30_000);
-  assert.deepEqual(await settleAndTake(), ['ip route replace 10.244.2.0/24 via 192.0.2.2 proto 201']);
+  assert.deepEqual(await settleAndTake(), [
+    'ip route replace unreachable 10.244.0.0/16 metric 65535 proto 201',
+    'ip route replace 10.244.2.0/24 via 192.0.2.2 proto 201',
+  ]);
 
   nodes = [node('node-1', '192.0.2.1', '10.244.1.0/24')];
   network.kick();
   assert.deepEqual(await settleAndTake(), ['ip route del 10.244.2.0/24 proto 201']);
   stop.abort(new Error('over'));
   await running;
+});
+
+test("a custom pod network is not made unreachable, because it may contain the host's network", () => {
+  assert.deepEqual(fallbackRoutes('192.168.0.0/16,fd00:10:244::/56'), [
+    { cidr: 'fd00:10:244::/56', via: '' },
+  ]);
 });
 
 test('the conntrack entries of a UDP host port are deleted when the port is forwarded to a new pod', async () => {

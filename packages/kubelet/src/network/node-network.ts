@@ -9,6 +9,7 @@ import { type IpFamily, ipFamilyOf, splitList } from '@kubelab/component-base/ip
 import { pathExists } from '@kubelab/component-base/path-exists';
 import type { KubeletContext } from '../context.ts';
 import {
+  fallbackRoutes,
   type HostPort,
   hostPortsOf,
   IPTABLES_HOOKS,
@@ -30,6 +31,8 @@ import type { PodCidrFile } from '../machine/pod-cidr.ts';
 
 /** The protocol number that marks the kubelet's routes, so that it does not change any other routes. */
 const ROUTE_PROTOCOL = '201';
+/** Lets a user or a CNI plugin add a route for the same network, which then takes precedence. */
+const LAST_METRIC = '65535';
 /** Routes disappear when an interface is reset, without an event, so they are checked at this interval. */
 const RESYNC_MS = 30_000;
 const FORWARDING = {
@@ -86,9 +89,10 @@ export class NodeNetwork {
   async #reconcile(): Promise<void> {
     const { nodeName } = this.#options;
     const nodes = this.#options.nodes.list();
-    const families = splitList(this.#options.flags['cluster-cidr']).map(ipFamilyOf);
+    const clusterCidr = this.#options.flags['cluster-cidr'];
+    const families = splitList(clusterCidr).map(ipFamilyOf);
     for (const family of families) await this.#enableForwarding(family);
-    const wanted = wantedRoutes(nodes, nodeName);
+    const wanted = [...fallbackRoutes(clusterCidr), ...wantedRoutes(nodes, nodeName)];
     const { routeTable = readRouteTable } = this.#options;
     const situation = async () => `${JSON.stringify(wanted)}\n${await routeTable()}`;
     // Only run `ip` if the desired routes or the kernel's route table have changed. Nodes change often but routes rarely do, and reading a
@@ -104,7 +108,8 @@ export class NodeNetwork {
     const { log, run = runCommand } = this.#options;
     const { replace, remove } = planRoutes(wanted, await currentRoutes(run, families));
     for (const { cidr, via } of replace) {
-      await run('ip', ['route', 'replace', cidr, 'via', via, 'proto', ROUTE_PROTOCOL]);
+      const route = via === '' ? ['unreachable', cidr, 'metric', LAST_METRIC] : [cidr, 'via', via];
+      await run('ip', ['route', 'replace', ...route, 'proto', ROUTE_PROTOCOL]);
     }
     for (const { cidr } of remove) await run('ip', ['route', 'del', cidr, 'proto', ROUTE_PROTOCOL]);
     if (replace.length + remove.length > 0) {
