@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Deployment, IngressClass, Namespace, Secret, Service } from '@kubelab/api';
+import { Deployment, IngressClass, Namespace, Node, Secret, Service } from '@kubelab/api';
+import { BUILT_IN_ADDRESS } from '@kubelab/api/addons';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import type { AddonSwitches } from '@kubelab/lab/plan';
 import { testPlan } from '@kubelab/lab/testing';
@@ -37,6 +38,17 @@ test('an add-on has objects only while it is enabled, and the wait names the pod
 
   await sync({ ingress: false, metrics: true, 'load-balancer': true });
   assert.deepEqual(names(), ['metallb-system', 'metrics-server']);
+});
+
+test("Ingresses get the node's new address after a restart", async () => {
+  const { client, sync } = cluster();
+  for (const address of ['172.18.0.5', '172.18.0.9']) {
+    const status = { addresses: [{ type: 'InternalIP', address }] };
+    client.seed(Node, { metadata: { name: 'node-1' }, status });
+    await sync({ ingress: true });
+
+    assert.equal(client.objects(IngressClass)[0]?.metadata.annotations?.[BUILT_IN_ADDRESS], address);
+  }
 });
 
 test("an installed ingress-nginx is neither completed nor deleted, and the user's Secret keeps its namespace", async () => {

@@ -1,5 +1,6 @@
 /** Creates and deletes the objects of minikube's add-ons, so that they match the lab's settings. */
 import { ConfigMap, Deployment, ignoring, type KubeObject, Namespace, Node, Pod, Secret } from '@kubelab/api';
+import { BUILT_IN_ADDRESS } from '@kubelab/api/addons';
 import { builtInContainer } from '@kubelab/api/pods';
 import type { KubeClient } from '@kubelab/client';
 import { type LabPlan, membersOf } from '@kubelab/lab/plan';
@@ -7,6 +8,7 @@ import { minikubeObjects } from './core/minikube-objects.ts';
 import type { AddonObject } from './core/objects.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+const FIELD_MANAGER = 'kubectl-client-side-apply';
 
 /** Returns a check for `until`, which lists the changes that are not complete. */
 export async function syncMinikubeAddons(
@@ -49,12 +51,21 @@ async function create(client: KubeClient, objects: readonly AddonObject[]): Prom
   if (found.some((each, at) => each !== undefined && objects[at]?.type !== Namespace && !isOwn(each)))
     return [];
 
+  // A node can get another address when it restarts.
+  for (const [at, { type, object }] of objects.entries()) {
+    const address = object.metadata.annotations?.[BUILT_IN_ADDRESS];
+    const metadata = found[at]?.metadata;
+    if (!address || metadata === undefined || metadata.annotations?.[BUILT_IN_ADDRESS] === address) continue;
+    const patch = { metadata: { annotations: { [BUILT_IN_ADDRESS]: address } } };
+    await client.patch(type, metadata, patch, { type: 'merge', fieldManager: FIELD_MANAGER });
+  }
+
   const missing = objects.filter((_, at) => found[at] === undefined);
   for (const { type, object } of missing) {
     // With this record, `kubectl apply` of the real add-on removes kubelab's fields instead of keeping them.
     const annotations = { ...object.metadata.annotations, [LAST_APPLIED]: JSON.stringify(object) };
     const recorded = { ...object, metadata: { ...object.metadata, annotations } };
-    await client.create(type, recorded, { fieldManager: 'kubectl-client-side-apply' });
+    await client.create(type, recorded, { fieldManager: FIELD_MANAGER });
   }
   return missing;
 }
