@@ -44,7 +44,7 @@ test("Ingresses get the node's new address after a restart", async () => {
   const { client, sync } = cluster();
   for (const address of ['172.18.0.5', '172.18.0.9']) {
     const status = { addresses: [{ type: 'InternalIP', address }] };
-    client.seed(Node, { metadata: { name: 'node-1' }, status });
+    client.seed(Node, { metadata: { name: 'node-1' }, spec: {}, status });
     await sync({ ingress: true });
 
     assert.equal(client.objects(IngressClass)[0]?.metadata.annotations?.[BUILT_IN_ADDRESS], address);
