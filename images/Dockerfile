@@ -59,5 +59,7 @@ COPY --from=compiled /kubelab/.cache/members/image ./.cache/members/current
 ENV NODE_COMPILE_CACHE=/kubelab/.cache
 # One malloc arena for all threads saves memory, because glibc holds on to freed memory in each arena.
 ENV MALLOC_ARENA_MAX=1
+# With a fixed threshold, glibc returns every large allocation to the system when it is freed.
+ENV MALLOC_MMAP_THRESHOLD_=131072
 RUN sh /kubelab/images/warm.sh
 ENTRYPOINT ["sh", "/kubelab/images/member.sh"]

@@ -1,6 +1,6 @@
 import { collectGarbage } from './collect-garbage.ts';
 
-const COLLECT_AFTER_BYTES = 4 << 20;
+const COLLECT_AFTER_BYTES = 1 << 20;
 
 /**
  * A step for `pipeline` that keeps a process small while it streams hundreds of megabytes. The chunks are outside

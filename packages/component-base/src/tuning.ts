@@ -41,7 +41,7 @@ export function optimizeLater(): void {
   setTimeout(() => setV8Flag(usual, usual), STARTUP_MS).unref();
 }
 
-const TRIM = { intervalMs: 15_000, growth: 1.1, busyShareMax: 0.1, heapBytesMax: 100 << 20 };
+const TRIM = { intervalMs: 15_000, growth: 1.03, busyShareMax: 0.1, heapBytesMax: 100 << 20 };
 
 /**
  * Returns unused memory to the system after the start, and again whenever the process has grown. V8 would

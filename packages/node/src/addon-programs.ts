@@ -24,12 +24,13 @@ const SYSTEM_PATHS = [
 ];
 
 export async function writeAddonPrograms(flags: NodeFlags, { nodeIp }: NodeAddresses): Promise<void> {
-  const { PATH, NODE_COMPILE_CACHE, MALLOC_ARENA_MAX } = process.env;
+  const { PATH, NODE_COMPILE_CACHE, MALLOC_ARENA_MAX, MALLOC_MMAP_THRESHOLD_ } = process.env;
   // These settings have no field in kubeadm's ConfigMap. The node enforces NetworkPolicies, so that they outlast a broken kube-proxy.
   const variables = {
     PATH,
     NODE_COMPILE_CACHE,
     MALLOC_ARENA_MAX,
+    MALLOC_MMAP_THRESHOLD_,
     KUBELAB_KUBE_PROXY_NODE_IP: nodeIp,
     KUBELAB_KUBE_PROXY_BIND_ADDRESS: splitList(nodeIp)[0],
     KUBELAB_KUBE_PROXY_SERVICE_CLUSTER_IP_RANGE: flags['service-cluster-ip-range'],

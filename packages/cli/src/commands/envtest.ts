@@ -12,7 +12,7 @@ import { userCache } from '../user-folders.ts';
 
 const NODES_MAX = 100;
 /** The variables that `./kubelab` sets for Node. */
-const VARIABLES = ['NODE_COMPILE_CACHE', 'MALLOC_ARENA_MAX'];
+const VARIABLES = ['NODE_COMPILE_CACHE', 'MALLOC_ARENA_MAX', 'MALLOC_MMAP_THRESHOLD_'];
 
 export const envtest = defineCommand({
   usage: 'envtest [--controllers [--nodes <count>]]',

@@ -32,13 +32,14 @@ export async function setUpSystemd(
     throw new Error('systemd needs cgroup v2, or cgroup v1 with the name=systemd hierarchy, on the host');
   await keepOnVolume(data);
   await installSshKeys(flags['config-dir']);
-  const { PATH, NODE_COMPILE_CACHE, MALLOC_ARENA_MAX } = process.env;
+  const { PATH, NODE_COMPILE_CACHE, MALLOC_ARENA_MAX, MALLOC_MMAP_THRESHOLD_ } = process.env;
   // Pass the snapshotter as an environment variable, because the kubelet imports images with ctr, and ctr does not read containerd's
   // configuration.
   const variables = {
     PATH,
     NODE_COMPILE_CACHE,
     MALLOC_ARENA_MAX,
+    MALLOC_MMAP_THRESHOLD_,
     CONTAINERD_SNAPSHOTTER: support.snapshotter,
   };
   const { lo } = networkInterfaces();
