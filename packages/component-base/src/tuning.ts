@@ -1,4 +1,5 @@
 import { loadavg, availableParallelism } from 'node:os';
+import { getHeapSpaceStatistics } from 'node:v8';
 import { collectGarbage } from './collect-garbage.ts';
 import { setV8Flag } from './v8-flags.ts';
 
@@ -41,7 +42,7 @@ export function optimizeLater(): void {
   setTimeout(() => setV8Flag(usual, usual), STARTUP_MS).unref();
 }
 
-const TRIM = { intervalMs: 15_000, growth: 1.03, busyShareMax: 0.1, heapBytesMax: 100 << 20 };
+const TRIM = { intervalMs: 15_000, growth: 1.15, busyShareMax: 0.1, heapBytesMax: 100 << 20 };
 
 /**
  * Returns unused memory to the system after the start, and again whenever the process has grown. V8 would
@@ -55,11 +56,20 @@ export function trimWhenIdle(): void {
   setInterval(() => {
     const { utilization } = performance.eventLoopUtilization(last);
     last = performance.eventLoopUtilization();
-    const { rss, heapUsed } = process.memoryUsage();
+    const { heapUsed } = process.memoryUsage();
     const isQuiet = utilization < TRIM.busyShareMax && (loadavg()[0] ?? 0) < 4 * availableParallelism();
-    if (!isQuiet || rss < trimmedBytes * TRIM.growth || heapUsed > TRIM.heapBytesMax) return;
+    if (!isQuiet || oldBytes() < trimmedBytes * TRIM.growth || heapUsed > TRIM.heapBytesMax) return;
 
     collectGarbage({ type: 'major', flavor: 'last-resort' });
-    trimmedBytes = process.memoryUsage.rss();
+    trimmedBytes = oldBytes();
   }, TRIM.intervalMs).unref();
+}
+
+/**
+ * Returns the size of the old generation and of the buffers outside the heap. The resident size does not
+ * show growth, because it shrinks whenever the kernel drops cached pages of the Node.js binary.
+ */
+function oldBytes(): number {
+  const old = getHeapSpaceStatistics().filter((space) => !space.space_name.startsWith('new_'));
+  return old.reduce((bytes, space) => bytes + space.space_size, process.memoryUsage().external);
 }
