@@ -1,5 +1,5 @@
 import { connect, createServer, type Server } from 'node:net';
-import { errorMessage, listen } from '@kubelab/component-base';
+import { attempt, errorMessage, listen } from '@kubelab/component-base';
 import type { PublishedPort } from '../core/publishing.ts';
 import { hasCode } from '../files.ts';
 import type { KeptProcess } from '../processes/process-manager.ts';
@@ -34,9 +34,9 @@ export function askSupervisor(
     const connection = connect(socket, () => connection.write(`${JSON.stringify(request)}\n`));
     connection.setEncoding('utf8');
     connection.on('data', (part: string) => (text += part));
-    connection.on('end', () =>
-      text === '' ? resolve(undefined) : resolve(JSON.parse(text) as SupervisorReply),
-    );
+    // An empty or incomplete reply means that the supervisor has exited. After `shutdown`, it does not wait
+    // for a large reply to be read.
+    connection.on('end', () => resolve(attempt(() => JSON.parse(text) as SupervisorReply)));
     connection.on('error', (error) => {
       // ECONNRESET and EPIPE mean that the supervisor is exiting.
       if (hasCode(error, 'ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE')) resolve(undefined);
