@@ -150,8 +150,14 @@ async function checkAccounts({ name, kubectl, create, expect, expectGone }: Roun
   await kubectl(`certificate approve ${name}`);
   await expect(`csr/${name}`, '.status.certificate', /./);
   await soon('the requests of earlier hours are deleted', async () => {
-    const times = await kubectl('get csr -o', 'jsonpath={.items[*].metadata.creationTimestamp}');
-    return times.split(' ').every((time) => nowMs() - Date.parse(time) < 3_900_000);
+    // A request is kept for an hour after its approval, which can be long after its creation if the clock
+    // advanced in between.
+    const times = '{.metadata.creationTimestamp} {.status.conditions[*].lastUpdateTime}';
+    const requests = await kubectl('get csr -o', `jsonpath={range .items[*]}{.metadata.name} ${times};{end}`);
+    const isRecent = (time: string) => nowMs() - Date.parse(time) < 3_900_000;
+    const old = requests.split(';').filter((line) => line !== '' && !line.split(' ').slice(1).some(isRecent));
+    assert.deepEqual(old, []);
+    return true;
   });
 
   const secret = { name: 'bootstrap-token-abcdef', namespace: 'kube-system' };

@@ -132,7 +132,8 @@ test('a hollow lab', { timeout: 600_000 }, async (t) => {
 
   await t.test('ends when its folder is deleted, and can be recreated at once', async () => {
     await deleteFolder(lab, () => lab.ok(['up', '--light', '--driver=hollow', '--nodes=1']));
-    assert.equal(await canConnect({ host: '127.0.0.1', port }), false);
+    // The proxy is not a member, so `deleteFolder` does not wait for it.
+    await eventually('the proxy has exited', async () => !(await canConnect({ host: '127.0.0.1', port })));
     assert.ok((await lab.status()).members.every(({ state }) => state === 'running'));
   });
 });
