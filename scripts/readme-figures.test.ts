@@ -39,9 +39,22 @@ function figure(text: string, pattern: RegExp): string {
 }
 
 const CHECKS: readonly (readonly [title: RegExp, expected: () => (string | undefined)[]])[] = [
-  [/start a lab/, () => ['netns', 'docker'].map((name) => measured(`time to start a lab with \`${name}\``))],
+  [
+    /real Kubernetes/,
+    () =>
+      [
+        'time from `kubelab up` until a first pod is Ready',
+        'memory of all processes',
+        'idle CPU use of all processes',
+      ].map((title) => (100 * Number(measured(title))).toFixed(0)),
+  ],
+  [
+    /start a default lab/,
+    () => ['netns', 'docker'].map((name) => measured(`time to start a lab with \`${name}\``)),
+  ],
   [/killed node/, () => [measured("time to replace a killed node's pods")]],
-  [/idle lab/, () => ['memory', 'CPU use'].map((what) => measured(`${what} of kubelab's processes`))],
+  [/idle default lab/, () => ['memory', 'CPU use'].map((what) => measured(`${what} of kubelab's processes`))],
+  [/after an hour/, () => [measured("memory of kubelab's processes after an hour of the demo")]],
   [
     /end-to-end suite/,
     () =>
