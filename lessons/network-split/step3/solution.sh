@@ -1,4 +1,6 @@
 #!/bin/bash
 kubelab reconnect etcd-1 etcd-2 etcd-3
-kubelab cut "$(kubelab status | awk '/etcd/ && /leader/ {print $1}')" --watch
+# During an election, no member is the leader.
+until leader=$(kubelab status | awk '/etcd/ && /leader/ {print $1; exit}'); [ -n "$leader" ]; do sleep 1; done
+kubelab cut "$leader" --watch
 kubectl create configmap after-the-split
