@@ -1,4 +1,5 @@
 #!/bin/bash
 kubelab start etcd-1 etcd-2 etcd-3
-leader=$(kubelab status | awk '/etcd/ && /leader/ {print $1}')
+# During an election, no member is the leader.
+until leader=$(kubelab status | awk '/etcd/ && /leader/ {print $1; exit}'); [ -n "$leader" ]; do sleep 1; done
 ./write 5 > writes.log & sleep 2; kubelab kill "$leader"; wait
