@@ -410,8 +410,13 @@ test('a second pull downloads nothing, even after the token server has rejected 
     repository.fault = fault;
     return on.pull(image);
   };
+  // When Docker checks the image with the registry, it occasionally fetches a manifest again by itself.
+  const downloads = () =>
+    served()
+      .filter(({ kind, headers }) => kind !== 'manifests' || !headers['user-agent']?.startsWith('docker/'))
+      .map(({ path }) => path);
   assert.equal((await on.pull(image)).error, undefined);
-  const count = served().length;
+  const first = downloads();
 
   assert.match((await pullAgain()).pulled, /Source: the image cache, after a check/);
   const rejecting = when(
@@ -420,7 +425,7 @@ test('a second pull downloads nothing, even after the token server has rejected 
   );
   assert.match((await pullAgain(rejecting())).error ?? '', /authoriz/i);
   assert.match((await pullAgain(OFFLINE)).pulled, /Source: the image cache, because the pull/);
-  assert.equal(served().length, count);
+  assert.deepEqual(downloads(), first);
 });
 
 test('offline, a runtime can do without the parts of an index that are not in the cache', async () => {
