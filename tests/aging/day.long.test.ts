@@ -22,8 +22,8 @@ expectWarnings(/lost contact with the server|connection was lost|deadline exceed
 
 const STEP = 5 * MINUTE;
 const WORK_HOURS = [1.5, 3, 6, 12, 18, 25];
-/** These controllers act only in a new cluster. */
-const INSTALLERS = ['storage-class-installer', 'gateway-api-installer'];
+/** The installers act only in a new cluster, and the reporter does not use its queue. */
+const ALWAYS_IDLE = ['storage-class-installer', 'gateway-api-installer', 'addon-edit-reporter'];
 /** Resident memory includes compiled code and free heap space, which V8 adds slowly. */
 const MEMORY_GROWTH_MAX = 1.25;
 /** How much more data a process may keep than after the first hour. Two samples can differ by 0.5 MB. */
@@ -159,7 +159,7 @@ suite('aging labs', { concurrency: 2 }, () => {
       const idle = [...(await workCounts(lab))].filter(([name, count]) => count === before.get(name));
       assert.ok(before.size > 40, 'the controllers report their work');
       assert.deepEqual(
-        idle.filter(([name]) => !INSTALLERS.includes(name)),
+        idle.filter(([name]) => !ALWAYS_IDLE.includes(name)),
         [],
       );
 
