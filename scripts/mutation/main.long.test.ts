@@ -6,7 +6,10 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
-const skip = spawnSync('unshare', ['--user', 'true']).status !== 0 && 'this machine has no user namespaces';
+// The sandbox hides everything in /tmp except its working directory, which in this test is not the checkout.
+const skip =
+  (spawnSync('unshare', ['--user', 'true']).status !== 0 && 'this machine has no user namespaces') ||
+  (import.meta.dirname.startsWith('/tmp/') && 'needs a checkout outside /tmp');
 
 const SOURCE = `export const IS_ON = true;
 export const isAdult = (age: number) => age >= 18;
