@@ -10,7 +10,6 @@ import { modeTests } from './tidy/modes.ts';
 import { importsOf, readSourceFiles, sourceFile } from './tidy/source-files.ts';
 import {
   circles,
-  importsOfCompatibilityCode,
   importsOfOptionalParts,
   mainsThatDoMore,
   spreadsOfLiterals,
@@ -121,10 +120,6 @@ suite('tidy', () => {
       entryFiles.filter((path) => path.includes('*')),
       [],
     );
-  });
-
-  test('compatibility code is imported only by entry files, other compatibility code and tests', () => {
-    assert.deepEqual(importsOfCompatibilityCode(files, entryFiles), []);
   });
 
   test('there are no import cycles, including type-only imports', () => {

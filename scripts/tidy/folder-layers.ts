@@ -33,7 +33,7 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     ['http'],
     ['grpc'],
     ['member.ts'],
-    ['main.ts', 'released'],
+    ['main.ts'],
     ['index.ts'],
   ],
   cli: [
@@ -69,7 +69,7 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     ['create-context.ts'],
     ['kubelet.ts'],
     ['server'],
-    ['member.ts', 'released'],
+    ['member.ts'],
     ['container-inputs.ts', 'index.ts', 'main.ts'],
   ],
   lab: [
@@ -89,6 +89,6 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     ['compose'],
     ['open.ts'],
     ['proxy', 'testing'],
-    ['entries', 'index.ts', 'released-paths.ts'],
+    ['entries', 'index.ts'],
   ],
 };

@@ -8,12 +8,10 @@ const LAB_PACKAGES = ['lab', 'supervisor', 'node', 'images', 'cli', 'learn', 'da
  * description from flags and configuration files.
  */
 const RESOLVERS = [
-  /^packages\/lab\/src\/core\/(description|planning|released|shared-processes|upstream|control-plane-pods)\.ts$/,
+  /^packages\/lab\/src\/core\/(description|planning|shared-processes|upstream|control-plane-pods)\.ts$/,
   /^packages\/lab\/src\/(drivers|in-container|compose)\//,
   /^packages\/cli\/src\/up\/(request|choose-driver|choose-parts|choose-runtime)\.ts$/,
   /^packages\/cli\/src\/kind\/core\/cluster-config\.ts$/,
-  // Keeps the released export `isOfCompose`, which kubelab itself does not call.
-  /^packages\/supervisor\/src\/containers\/released\.ts$/,
 ];
 
 const DRIVER = "'(?:docker|netns|hollow|compose)'";

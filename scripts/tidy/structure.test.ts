@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import { sourceFile } from './source-files.ts';
 import {
   circles,
-  importsOfCompatibilityCode,
   importsOfOptionalParts,
   mainsThatDoMore,
   spreadsOfLiterals,
@@ -65,20 +64,6 @@ test('importsOfOptionalParts allows only parts.ts, tests and other optional feat
     'optional/part.ts imports optional/csi/index.ts',
     'a.ts imports optional/csi/index.ts',
   ]);
-});
-
-test('importsOfCompatibilityCode allows only entry files, tests and other compatibility code', () => {
-  const texts = {
-    'index.ts': "export { a } from './released/a.ts';",
-    'released/a.ts': "import '../released-b.ts';",
-    'a.test.ts': "import './released.ts';",
-    'a.ts': "import type { A } from './released/a.ts';\nimport './released-b.ts';",
-    'in/index.ts': lazily('../released.ts'),
-  };
-  assert.deepEqual(
-    found((files) => importsOfCompatibilityCode(files, [`${SRC}index.ts`]), texts),
-    ['a.ts imports released/a.ts', 'a.ts imports released-b.ts', 'in/index.ts imports released.ts'],
-  );
 });
 
 test('mainsThatDoMore reports a main() that does more than call runComponent, unless a comment explains why', () => {

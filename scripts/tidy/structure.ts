@@ -88,24 +88,6 @@ export function importsOfOptionalParts(files: readonly SourceFile[]): string[] {
     );
 }
 
-/**
- * Compatibility code, in `released.ts`, `released-*.ts` or `released/`, may only be imported by `entryFiles`,
- * by other compatibility code and by tests.
- */
-export function importsOfCompatibilityCode(
-  files: readonly SourceFile[],
-  entryFiles: readonly string[],
-): string[] {
-  const isCompatibility = (path: string) => /\/released[-./]/.test(path);
-  return files
-    .filter(({ path, isTest }) => !isTest && !isCompatibility(path) && !entryFiles.includes(path))
-    .flatMap((file) =>
-      importedPaths(file)
-        .filter(isCompatibility)
-        .map((target) => `${file.path} imports ${target}`),
-    );
-}
-
 const ONLY_RUNS_MEMBER =
   /^export (async )?function main\(argv[^{]*\{ (return|await) runComponent\(\w+, argv\); \} if \(import\.meta\.main\)[^;]*;$/;
 

@@ -26,8 +26,14 @@ export * from './schema/index.ts';
 export * from './patch/index.ts';
 export * from './discovery/index.ts';
 export * from './openapi/index.ts';
-export { allowsCreateOnUpdate, applyDefaults, stampTimes } from './steps/prepare.ts';
-export { stampTimes as stampTaints } from './steps/prepare.ts';
+export {
+  allowsCreateOnUpdate,
+  allowsUnconditionalUpdate,
+  applyDefaults,
+  prepareForCreate,
+  prepareForUpdate,
+  stampTimes,
+} from './steps/prepare.ts';
 export * from './steps/validate.ts';
 export * from './steps/delete.ts';
 export * from './steps/table.ts';
@@ -63,12 +69,3 @@ export {
   validateLabelSelector,
   validateLabels,
 } from './kinds/shared/labels.ts';
-
-// These functions of `steps/` are wrapped, so that they also accept the rules of earlier releases.
-export {
-  allowsUnconditionalUpdate,
-  prepareForCreate,
-  prepareForUpdate,
-  validate,
-  warningsFor,
-} from './released-rules.ts';

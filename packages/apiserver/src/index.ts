@@ -1,3 +1,3 @@
 export type { ApiRequest, ApiResponse } from './request/messages.ts';
 export { main } from './main.ts';
-export { ApiServer, type ApiServerConfig, type ApiServerDeps } from './released/server.ts';
+export { ApiServer, type ApiServerDeps } from './server.ts';

@@ -21,4 +21,3 @@ export { configReader } from './component-config.ts';
 export { connectFromNode } from './connect.ts';
 export { watch, type Watched } from './informer/watched.ts';
 export { apiClientFlags, rateLimitOf } from './rate-limit.ts';
-export { leadership } from './serving/released-leadership.ts';

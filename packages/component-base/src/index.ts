@@ -49,11 +49,7 @@ export {
   processMetrics,
   Tally,
 } from './released-metrics.ts';
-export {
-  AdaptiveWait,
-  /** @deprecated Use `AdaptiveWait`. */
-  AdaptiveWait as Patience,
-} from './adaptive-wait.ts';
+export { AdaptiveWait } from './adaptive-wait.ts';
 export { quietWorkers, stepBack } from './priorities.ts';
 export * from './tcp.ts';
 export { Traffic } from './traffic.ts';

@@ -8,7 +8,7 @@ import { decode, encode, type OptAnswer } from 'dns-packet';
 import { encodeReply } from './core/fit.ts';
 import { answer, type Query } from './core/query.ts';
 import { readSections } from './core/records.ts';
-import { DnsServer } from './index.ts';
+import { DnsServer } from './testing/dns-server.ts';
 
 const [A, CNAME, SOA, PTR, HINFO, MX, TXT, AFSDB, SRV, NAPTR, SSHFP, CAA] = [
   1, 5, 6, 12, 13, 15, 16, 18, 33, 35, 44, 257,

@@ -8,7 +8,7 @@ import type { Service } from '@kubelab/api';
 import { silentLogger } from '@kubelab/component-base';
 import { decode, encode, type OptAnswer, type Packet } from 'dns-packet';
 import { FrameReader, frame } from './frames.ts';
-import { DnsServer } from './index.ts';
+import { DnsServer } from './testing/dns-server.ts';
 
 const web: Service = {
   metadata: {

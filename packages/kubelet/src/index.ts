@@ -1,3 +1,3 @@
 export type { Runtime } from './core/runtime.ts';
 export { kubeletFlags } from './flags.ts';
-export { createKubelet, type Kubelet, type KubeletOptions } from './released/create-kubelet.ts';
+export { createKubelet, type Kubelet } from './kubelet.ts';

@@ -9,6 +9,3 @@ export * from './open.ts';
 export { inTurns, isOperation, markDown, operate, type Operation, OPERATIONS, setDown } from './operate.ts';
 export type { MemberLog, RunningLab, RunningMember, ShownMember, StoreAccess, Usage } from './running-lab.ts';
 export { manifestFile, manifestName } from './core/control-plane-pods.ts';
-
-// Kept for users of earlier releases.
-export { refuseCompose } from './core/released.ts';

@@ -19,6 +19,3 @@ export { needsConsent, noticeFor } from './trust.ts';
 export { ensureTutor, WITHIN_LESSON } from './tutor/presence.ts';
 export { verifyLesson } from './verify-lesson.ts';
 export { courseRows, currentView, reportOf } from './view.ts';
-
-// Kept for users of earlier releases.
-export { currentOf } from './player.ts';

@@ -33,15 +33,3 @@ export {
 export { ContainerLab } from '../in-container/container-lab.ts';
 export { shownMember } from '../in-container/list.ts';
 export { watchContainers } from '../in-container/watch.ts';
-
-// Kept for users of earlier releases.
-export { CONTAINER_PATHS, HOSTED_PATHS, memberStateOf } from '../drivers/docker/containers.ts';
-export { inspectContainers } from '../drivers/docker/engine.ts';
-export { COMPOSE_LABELS } from '../drivers/docker/objects.ts';
-export { cutContainer, CutMarks, reconnectContainer } from '../drivers/docker/operations.ts';
-export { hostedProcesses } from '../drivers/docker/released.ts';
-export { refuseAlone } from '../drivers/docker/shared-container.ts';
-export { moveManifest, signalHosted } from '../drivers/docker/static-pods.ts';
-export { parseStats } from '../in-container/container-lab.ts';
-export { chooseNode, ContainerRoutes, routeScript } from '../in-container/host-routes.ts';
-export { findOwnLab, kindOf, listContainers } from '../in-container/list.ts';

@@ -15,6 +15,3 @@ export { imageConfig } from '../images/empty-image.ts';
 export { entriesOf, type ManifestEntry, plainArchive } from '../images/plain-archive.ts';
 export { isOtherImage, normalizeImage, withTag } from '../images/reference.ts';
 export { ImageStore } from '../images/store.ts';
-
-// Kept for users of earlier releases.
-export { inspectInEngine, saveFromEngine } from '../drivers/docker/released-images.ts';

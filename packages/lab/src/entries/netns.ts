@@ -5,6 +5,3 @@ export { applyLinks, ifNoLink } from '../drivers/netns/links.ts';
 export { networkNames } from '../drivers/netns/network.ts';
 export { ALLOWLIST_MARK } from '../drivers/netns/node-spec.ts';
 export { coveringRoutesCommand, hasLabRoute, otherRouteIn } from '../drivers/other-routes.ts';
-
-// Kept for users of earlier releases.
-export { checkKernel, HostRoutes } from '../drivers/netns/released.ts';

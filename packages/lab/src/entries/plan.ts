@@ -75,7 +75,6 @@ export {
   type NodeMarks,
   stoppingPatch,
 } from '../core/node-marks.ts';
-// Kept for users of earlier releases.
 export {
   isGeneratedNodeName,
   isLessonLab,
@@ -117,8 +116,6 @@ export {
 export { desiredState, planRestarts, type StartedWith } from '../core/restarts.ts';
 export { hasProxy, isLoopbackUrl, PROXY_VARIABLES, proxiesOf } from '../core/proxies.ts';
 export * from '../core/publishing.ts';
-export { hasExtra, leadsUnelected, MARKS_FILE, requireOwnPart } from '../core/released.ts';
-export * from '../core/released-proxy-options.ts';
 export type * from '../core/settings.ts';
 export { SUPERVISOR, sharedProcessOf } from '../core/shared-processes.ts';
 export { firstToStart, withoutStandby } from '../core/standby.ts';

@@ -1,6 +1,3 @@
 /** The names and main files of kubelab's own programs. Every command loads this, so it stays small. */
 export { KUBELAB } from '../main-file.ts';
 export { COMPONENTS, kubelabCommand, type ProcessWords, programFolder, runComponentHere } from '../self.ts';
-
-// Kept for users of earlier releases.
-export { sourceOf } from '../self.ts';

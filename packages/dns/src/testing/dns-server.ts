@@ -1,10 +1,10 @@
-/** `DnsServer`, as earlier releases exported it. */
+/** A DNS server for tests, which needs no API server. */
 import type { ClusterView, ZoneOptions } from '@kubelab/api/dns-zone';
 import { readCorefile } from '@kubelab/api/corefile-syntax';
 import { type Logger, Metrics, realClock, realRandom } from '@kubelab/component-base';
-import { buildChains, type Chains } from './chain.ts';
-import { serverBlocks } from './core/server-blocks.ts';
-import { DnsListener } from './server.ts';
+import { buildChains, type Chains } from '../chain.ts';
+import { serverBlocks } from '../core/server-blocks.ts';
+import { DnsListener } from '../server.ts';
 
 export interface DnsServerOptions {
   readonly address: string;

@@ -1,2 +1,0 @@
-/** @deprecated Import these from `@kubelab/ui-common/channel`. */
-export * from '@kubelab/ui-common/channel';

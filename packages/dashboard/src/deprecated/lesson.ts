@@ -1,2 +1,0 @@
-/** @deprecated Import these from `@kubelab/ui-common/lesson`. */
-export * from '@kubelab/ui-common/lesson';

@@ -1,2 +1,0 @@
-/** @deprecated Import these from `@kubelab/inspect/trace`. */
-export * from '@kubelab/inspect/trace';
