@@ -3,6 +3,7 @@ import { type FileHandle, mkdir, open, readdir, readFile, rename } from 'node:fs
 import { BlockWriter } from './block-writer.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { AdaptiveWait } from './adaptive-wait.ts';
+import { syncFolder } from './durable-files.ts';
 import { ifMissing } from './errors.ts';
 import { removeTree } from './remove-tree.ts';
 
@@ -28,10 +29,7 @@ export const realDisk: Disk = {
   },
   rename,
   remove: removeTree,
-  async syncFolder(path) {
-    await using handle = await open(path, constants.O_RDONLY);
-    await handle.sync();
-  },
+  syncFolder,
 };
 
 function realFile(handle: FileHandle, path: string): DiskFile {
