@@ -4,7 +4,7 @@ import {
   type ComponentOptions,
   isTuned,
   keepHeapSmall,
-  Metrics,
+  type Metrics,
 } from '@kubelab/component-base';
 import { withoutOtherReleasesGates } from '@kubelab/component-base/feature-gates';
 import { splitList } from '@kubelab/component-base/ip';
@@ -45,7 +45,7 @@ export interface Guests {
 }
 
 export async function startApiServer(context: ComponentContext<typeof FLAGS>, guests?: Guests) {
-  const { flags, clock, log, random, metrics = new Metrics(), signal, onStop } = context;
+  const { flags, clock, log, random, metrics, signal, onStop } = context;
   await ensureServingFiles(flags, clock.now());
   const tls = readTls(flags);
   // 1. The store, and everything that does not need an open port.

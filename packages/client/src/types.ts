@@ -1,5 +1,5 @@
 import type { DeepReadonly, KubeList, KubeObject, NewObject, ObjectMeta, ResourceType } from '@kubelab/api';
-import type { Clock, Logger, MetricFamily, Metrics, Random } from '@kubelab/component-base';
+import type { Clock, Logger, Metrics, Random } from '@kubelab/component-base';
 import type { RateLimit } from './rate-limit.ts';
 import type { KubeApiClient } from '@kubelab/rpc/client';
 
@@ -210,8 +210,6 @@ export interface ControllerSpec {
 /** A control loop. It takes a key from its work queue, reconciles it, and then either forgets or requeues the key. */
 export interface Controller {
   readonly name: string;
-  /** @deprecated Pass a registry in `RuntimeDeps.metrics`. */
-  metrics(): MetricFamily[];
   run(signal: AbortSignal): Promise<void>;
 }
 

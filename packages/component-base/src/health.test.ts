@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HealthMetrics, runHealthChecks } from './health.ts';
-import { metricsText } from './released-metrics.ts';
 
 test("/readyz supports ?exclude and single-check paths, and lists each check's result when it fails", () => {
   const ask = (path: string) =>
@@ -13,13 +12,13 @@ test("/readyz supports ?exclude and single-check paths, and lists each check's r
   assert.equal(ask('/readyz/none').code, 404);
 });
 
-test('the metrics report the latest result and the totals of the checks that have run', () => {
+test('the metrics report the latest result and the totals of the checks that have run', async () => {
   const metrics = new HealthMetrics();
-  const samples = () => metricsText(metrics.families).match(/^kubernetes_.*/gm);
-  assert.equal(samples(), null);
+  const samples = async () => (await metrics.page.text()).match(/^kubernetes_.*/gm);
+  assert.equal(await samples(), null);
   for (const isOk of [true, true, false])
     runHealthChecks({ sync: () => isOk }, new URL('https://x/readyz/sync'), metrics);
-  assert.deepEqual(samples(), [
+  assert.deepEqual(await samples(), [
     'kubernetes_healthcheck{name="sync",type="readyz"} 0',
     'kubernetes_healthchecks_total{name="sync",status="success",type="readyz"} 2',
     'kubernetes_healthchecks_total{name="sync",status="error",type="readyz"} 1',

@@ -1,6 +1,5 @@
 import { counter, gauge, Metrics } from './metrics.ts';
 import { collectStartTime } from './process-metrics.ts';
-import { familiesOf, type MetricFamily, storedFamilies } from './metric-families.ts';
 
 const LATEST = gauge(
   'kubernetes_healthcheck',
@@ -28,11 +27,6 @@ export class HealthMetrics {
   record(type: string, name: string, isOk: boolean): void {
     this.page.set(LATEST, { name, type }, isOk ? 1 : 0);
     this.page.add(TOTAL, { name, status: isOk ? 'success' : 'error', type });
-  }
-
-  /** @deprecated Use `page`. */
-  get families(): MetricFamily[] {
-    return [...storedFamilies(this.page), ...familiesOf(collectStartTime)];
   }
 }
 

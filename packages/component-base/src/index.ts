@@ -21,7 +21,6 @@ export {
   startMember,
   type Surroundings,
 } from './member.ts';
-export { familiesOf, type MetricFamily, type MetricSample, storedFamilies } from './metric-families.ts';
 export {
   counter,
   DEFAULT_BUCKETS,
@@ -43,12 +42,6 @@ export { readAtMost } from './read-at-most.ts';
 export { realClock, TIMER_MS_MAX } from './real-clock.ts';
 export { realDisk } from './real-disk.ts';
 export { realRandom } from './real-random.ts';
-export {
-  internalErrorsMetric,
-  metricsText,
-  processMetrics,
-  Tally,
-} from './released-metrics.ts';
 export { AdaptiveWait } from './adaptive-wait.ts';
 export { quietWorkers, stepBack } from './priorities.ts';
 export * from './tcp.ts';

@@ -29,8 +29,8 @@ export interface Surroundings {
 /** The arguments of a member's `start`. */
 export interface ComponentContext<S extends FlagSpecs> extends Surroundings {
   readonly flags: Flags<S>;
-  /** The member's own registry, with the `process_*` metrics. Callers written for 0.4 do not pass one. */
-  readonly metrics?: Metrics;
+  /** The member's own registry, with the `process_*` metrics. */
+  readonly metrics: Metrics;
   /** Aborted when the member stops. */
   readonly signal: AbortSignal;
   /** Registers a cleanup function. Cleanup functions run in reverse order of registration. */
@@ -139,7 +139,7 @@ export async function startMember<const S extends FlagSpecs>(
 }
 
 export interface PreparedMember<S extends FlagSpecs> {
-  readonly context: Required<ComponentContext<S>>;
+  readonly context: ComponentContext<S>;
   readonly stop: () => Promise<void>;
   /** Runs the remaining `onStop` functions, but not the `beforeStop` functions. */
   readonly stopParts: (reason: unknown) => Promise<void>;

@@ -7,10 +7,8 @@ import { errorMessage } from './errors.ts';
 import type { Flags, FlagSpecs } from './flags.ts';
 import { IDLE_CONNECTION, sendText } from './http.ts';
 import type { Logger } from './log.ts';
-import type { MetricFamily } from './metric-families.ts';
-import { Metrics, METRICS_CONTENT_TYPE } from './metrics.ts';
+import { type Metrics, METRICS_CONTENT_TYPE } from './metrics.ts';
 import { collectBuildInfo } from './process-metrics.ts';
-import { metricsText, processMetrics } from './released-metrics.ts';
 import { lookupOnce } from './shared-lookup.ts';
 import { servePort } from './tcp.ts';
 
@@ -35,8 +33,7 @@ export interface MetricsPortOptions {
   readonly cert: string;
   readonly key: string;
   readonly log: Logger;
-  /** The member's registry. Earlier releases took a function, which still works. */
-  readonly metrics?: Metrics | (() => readonly MetricFamily[]) | undefined;
+  readonly metrics: Metrics;
 }
 
 /** Loads `node:https` on the first connection, because most labs are never scraped and the module takes memory in every process. */
@@ -53,7 +50,7 @@ export async function serveMetricsPort(options: MetricsPortOptions): Promise<() 
   const { flags, log, metrics } = options;
   const [, host, port] = /^(.+):(\d+)$/.exec(flags['metrics-bind-address'] ?? '') ?? [];
   if (host === undefined) return () => undefined;
-  if (metrics instanceof Metrics) metrics.onScrape(collectBuildInfo);
+  metrics.onScrape(collectBuildInfo);
   let secure: Server | undefined;
   const close = await servePort({ port: Number(port), host }, (socket) => {
     secure ??= secureServer();
@@ -75,11 +72,7 @@ export async function serveMetricsPort(options: MetricsPortOptions): Promise<() 
     const code = await accessCode(headers.authorization, path);
     if (code !== 200) return sendText(response, code, code === 401 ? 'Unauthorized\n' : 'Forbidden\n');
     if (path !== '/metrics') return sendText(response, 404, '404 page not found\n');
-    const body =
-      metrics instanceof Metrics
-        ? await metrics.text()
-        : metricsText([...(metrics?.() ?? []), ...processMetrics()]);
-    sendText(response, 200, body, METRICS_CONTENT_TYPE);
+    sendText(response, 200, await metrics.text(), METRICS_CONTENT_TYPE);
   }
 
   /** Asks an API server whether the caller may access `path`, and returns 200, 401 or 403. Throws if no API server responds. */

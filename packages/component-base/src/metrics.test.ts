@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import { silentLogger } from './log.ts';
 import { startMember } from './member.ts';
 import { counter, exponentialBuckets, gauge, histogram, Metrics, SERIES_MAX } from './metrics.ts';
-import { internalErrorsMetric, metricsText, processMetrics, Tally } from './released-metrics.ts';
 import { metricValue } from './testing/metrics.ts';
 
 const REQUESTS = counter('requests_total', 'Requests.', ['code', 'path']);
@@ -80,14 +79,4 @@ test('members of one process have separate registries, and pages are separate to
   const depths = await Promise.all([a, b, a.page('probes')].map((one) => metricValue(one, 'depth')));
   assert.deepEqual(depths, [1, undefined, 2]);
   assert.ok(((await metricValue(b, 'process_resident_memory_bytes')) ?? 0) > 1e6);
-});
-
-test('the metrics functions of earlier releases still work', () => {
-  const tally = new Tally('a_total', 'A.');
-  tally.add({ b: 'c' }, 2);
-  const text = metricsText([tally.family, ...processMetrics()]);
-  assert.match(text, /^a_total\{b="c"\} 2$/m);
-  assert.match(text, /^kubernetes_build_info\{git_version="v1\./m);
-  // The count belongs to the process, which other test files share.
-  assert.equal(typeof internalErrorsMetric().samples[0]?.value, 'number');
 });

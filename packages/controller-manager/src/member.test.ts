@@ -6,7 +6,7 @@ import { controllerManager } from './member.ts';
 import { podSpec } from './testing/harness.ts';
 
 /** Starts the controller manager with all controllers. If any of them fails to stop, the test hangs. */
-async function startWith(t: TestContext, replicas: number, component = controllerManager) {
+async function startWith(t: TestContext, replicas: number) {
   const labels = { app: 'web' };
   const metadata = { name: 'web', namespace: 'default', uid: 'web', resourceVersion: '1' };
   const spec = {
@@ -22,7 +22,7 @@ async function startWith(t: TestContext, replicas: number, component = controlle
     child: () => log,
   };
   const argv = [`--kubeconfig=${kubeconfig}`, '--secure-port=0', '--leader-elect=false'];
-  const member = await startMember(component, argv, { log });
+  const member = await startMember(controllerManager, argv, { log });
   return { member, createCount: planned.promise };
 }
 
@@ -31,13 +31,4 @@ test('two controller managers in one process each manage their own cluster, and 
   const counts = await Promise.all(both.map(({ createCount }) => createCount));
   for (const { member } of both) await member.stop();
   assert.deepEqual(counts, [1, 2]);
-});
-
-test('starts with a context from version 0.4, which has no metrics registry', async (t) => {
-  const { member, createCount } = await startWith(t, 1, {
-    ...controllerManager,
-    start: ({ metrics: _, ...context }) => controllerManager.start(context),
-  });
-  assert.equal(await createCount, 1);
-  await member.stop();
 });

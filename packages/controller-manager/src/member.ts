@@ -17,7 +17,7 @@ import {
   serveSecurely,
   whileLeading,
 } from '@kubelab/client';
-import { type ComponentContext, type ComponentOptions, Metrics, UsageError } from '@kubelab/component-base';
+import { type ComponentContext, type ComponentOptions, UsageError } from '@kubelab/component-base';
 import { CONNECTING } from '@kubelab/component-base/watch-health';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { selectControllers } from './controllers.ts';
@@ -39,7 +39,7 @@ export const controllerManager: ComponentOptions<typeof flagSpecs> = {
 };
 
 async function start(context: Context): Promise<void> {
-  const { flags, log, clock, random, metrics = new Metrics(), onStop, fatal } = context;
+  const { flags, log, clock, random, metrics, onStop, fatal } = context;
   const runtime = { clock, random, log, metrics, dial: context.dial };
   const processStartMs = clock.now();
   // 1. Read the files that flags refer to, and select the controllers.

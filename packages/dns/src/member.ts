@@ -1,5 +1,5 @@
 import { connectFromNode, createEventRecorder, serveSecurely, servingFlags } from '@kubelab/client';
-import { type ComponentOptions, type FlagSpecs, Metrics } from '@kubelab/component-base';
+import type { ComponentOptions, FlagSpecs } from '@kubelab/component-base';
 import { DEFAULT_CLUSTER_DOMAIN, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { defaultGateway } from '@kubelab/component-base/host-address';
 import { splitList } from '@kubelab/component-base/ip';
@@ -45,7 +45,7 @@ export const dns: ComponentOptions<typeof flags> = {
   flags,
   survivesErrors: true,
   async start(context) {
-    const { flags, log, clock, metrics = new Metrics(), onStop } = context;
+    const { flags, log, clock, metrics, onStop } = context;
     // 1. Fill the caches of Services, EndpointSlices and Namespaces, and load the Corefile.
     const { client, createInformers } = await connectFromNode(context, 'dns');
     const server = await followConfig({

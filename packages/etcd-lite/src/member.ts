@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { type ComponentOptions, Metrics, realDisk, stepBack } from '@kubelab/component-base';
+import { type ComponentOptions, realDisk, stepBack } from '@kubelab/component-base';
 import { GrpcServer, hostPort } from '@kubelab/rpc';
 import { authOptions } from './auth/index.ts';
 import { clientListeners } from './client-listeners.ts';
@@ -32,18 +32,7 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
   flags: etcdFlags,
   readArguments: readEtcdArguments,
   logger: loggerOf,
-  async start({
-    flags,
-    log,
-    clock,
-    random,
-    metrics = new Metrics(),
-    signal,
-    onStop,
-    stop,
-    fatal,
-    hasOwnProcess,
-  }) {
+  async start({ flags, log, clock, random, metrics, signal, onStop, stop, fatal, hasOwnProcess }) {
     // 1. Determine this member and its cluster from the flags.
     const cluster = parseInitialCluster(flags['initial-cluster'], flags.name, flags['initial-cluster-token']);
     const dataDir = flags['data-dir'] ?? `${flags.name}.etcd`;

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { IngressClass, ignoring } from '@kubelab/api';
 import { connectFromNode, type KubeClient, serveSecurely } from '@kubelab/client';
-import { type ComponentOptions, counter, Metrics, UsageError } from '@kubelab/component-base';
+import { type ComponentOptions, counter, UsageError } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
 import { Addresses } from './addresses.ts';
 import { Backends } from './backends.ts';
@@ -21,7 +21,7 @@ export const ingress: ComponentOptions<typeof flags> = {
   flags,
   survivesErrors: true,
   async start(context) {
-    const { flags, log, clock, random, metrics = new Metrics(), onStop } = context;
+    const { flags, log, clock, random, metrics, onStop } = context;
     // 1. Connect to the API server.
     const { client, createInformers } = await connectFromNode(context, 'ingress');
 

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { configReader, createEventRecorder, serveSecurely } from '@kubelab/client';
-import { type ComponentOptions, Metrics } from '@kubelab/component-base';
+import type { ComponentOptions } from '@kubelab/component-base';
 import { ifMissing } from '@kubelab/component-base/errors';
 import { type IpFamily, ipFamilyOf, ofFamily, splitList } from '@kubelab/component-base/ip';
 import { Announcer } from './announcer.ts';
@@ -39,7 +39,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     },
   }),
   async start(context) {
-    const { flags, log, clock, metrics = new Metrics(), signal, onStop } = context;
+    const { flags, log, clock, metrics, signal, onStop } = context;
     // 1. Choose a mode for each IP family.
     const chosen = [];
     for (const family of splitList(flags['service-cluster-ip-range']).map(ipFamilyOf)) {

@@ -14,7 +14,7 @@ export const networkPolicies: ComponentOptions<typeof flags> = {
   survivesErrors: true,
   async start(context) {
     const deps = await connect(context);
-    const { flags, log, clock, signal, onStop, client, informers } = deps;
+    const { flags, log, clock, signal, onStop, client, informers, metrics } = deps;
     const families = splitList(flags['service-cluster-ip-range']).map(ipFamilyOf);
     const settings = await Promise.all(families.map((family) => settingsOf(family, flags)));
     // A kube-proxy in a pod may switch to IPVS at any time. The rules for that mode suit all modes, so use them if the kernel can.
@@ -27,6 +27,6 @@ export const networkPolicies: ComponentOptions<typeof flags> = {
     informers.start(signal);
     await informers.waitForSync(signal);
     await policies.start(signal);
-    onStop(await serveSecurely({ name: 'network-policies', flags, client, clock, log, metrics: () => '' }));
+    onStop(await serveSecurely({ name: 'network-policies', flags, client, clock, log, metrics }));
   },
 };

@@ -4,7 +4,6 @@ import {
   errorMessage,
   KUBERNETES_VERSION,
   logFailure,
-  Metrics,
   realClock,
 } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
@@ -85,7 +84,7 @@ async function start(
   context: ComponentContext<typeof kubeletFlags>,
   { onShutdown, onLabStop, onJoined }: Hooks = {},
 ) {
-  const { flags, clock, log, random, metrics = new Metrics(), signal, onStop, beforeStop, fatal } = context;
+  const { flags, clock, log, random, metrics, signal, onStop, beforeStop, fatal } = context;
 
   // 1. Machine information and the container runtime. The runtime may become available later.
   const machine = await readMachine(flags);

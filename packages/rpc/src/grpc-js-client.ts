@@ -18,8 +18,6 @@ export interface ChannelOptions {
   /** The interval of the pings that detect an unresponsive peer. 0 turns pings off. */
   readonly keepaliveTimeMs?: number;
   readonly keepaliveTimeoutMs?: number;
-  /** @deprecated Has no effect, because a call reconnects without a backoff. */
-  readonly reconnectBackoffMaxMs?: number;
 }
 
 const KEEPALIVE_TIME_MS = 10_000;

@@ -15,7 +15,6 @@ import {
   type ComponentOptions,
   isTuned,
   keepHeapSmall,
-  Metrics,
 } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { CONNECTING } from '@kubelab/component-base/watch-health';
@@ -112,7 +111,7 @@ async function serveMetrics(
   features: FeatureGates,
   isSynced: () => boolean,
 ): Promise<SchedulerMetrics | undefined> {
-  const { flags, clock, log, metrics = new Metrics(), onStop } = context;
+  const { flags, clock, log, metrics, onStop } = context;
   const reviews = await reviewClients(context);
   if (flags['secure-port'] === 0) return undefined;
   metrics.onScrape(features.collect);
@@ -124,8 +123,6 @@ async function serveMetrics(
     clock,
     log,
     readyChecks: { 'sched-handler-sync': isSynced, shutdown: () => !context.signal.aborted },
-    // An alias of `sched-handler-sync`, kept for compatibility.
-    unlistedChecks: { 'informer-sync': isSynced },
     metrics,
   });
   onStop(stopServing);

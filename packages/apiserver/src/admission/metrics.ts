@@ -9,7 +9,7 @@ const REQUESTS = counter('apiserver_admission_webhook_request_total', 'Webhook c
 /** The name that the counter had in kubelab 0.4.0 and earlier. */
 const OLD_REQUESTS = counter(
   'apiserver_webhook_request_total',
-  'The same as `apiserver_admission_webhook_request_total`.',
+  'Deprecated: use `apiserver_admission_webhook_request_total`.',
   ['code', ...CALL],
 );
 const DURATION = histogram(

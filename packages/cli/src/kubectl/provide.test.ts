@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -64,15 +64,3 @@ test("if the download fails, the image's kubectl is used", onLinux, async (t) =>
   (await machine(t)).isOnline = false;
   await assertVersion(await provideKubectl(lab, true), 'v1.32.3');
 });
-
-for (const version of ['v1.32.3', RELEASE]) {
-  test(`kubectl ${version} cached by an older kubelab is reused, unless another release is required`, async (t) => {
-    const state = await machine(t);
-    const legacy = join(state.folder, `kubelab/kubectl-for-${RELEASE}-${process.platform}-${process.arch}`);
-    await mkdir(legacy, { recursive: true });
-    await writeFile(join(legacy, 'kubectl'), program(version), { mode: 0o755 });
-    await assertVersion(await provideKubectl(lab, false), version);
-    await assertVersion(await provideKubectl(lab, true), RELEASE);
-    assert.equal(state.requests, version === RELEASE ? 0 : 2);
-  });
-}

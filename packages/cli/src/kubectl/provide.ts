@@ -1,5 +1,4 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { copyFile } from 'node:fs/promises';
 import { attempt, errorMessage } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { describeDriver } from '@kubelab/lab/plan';
@@ -11,11 +10,6 @@ import { RELEASE } from './releases.ts';
 /** The possible paths of kubectl in the members' image. */
 const IMAGE_PATHS = ['/usr/bin/kubectl', '/usr/local/bin/kubectl'];
 
-/** Returns the path at which earlier kubelab versions cached kubectl, whether it was downloaded or copied from the image. */
-function legacyPath(): string {
-  return cachedPath('kubectl', `for-${RELEASE}`);
-}
-
 /**
  * Returns the path of a cached kubectl. It prefers the Kubernetes version that kubelab implements, and otherwise takes the newest one. If
  * no kubectl is cached, it returns the download path for the preferred version.
@@ -26,7 +20,7 @@ export function keptKubectl(): string {
     .flatMap((name) => /^kubectl-(v[\d.]+)-/.exec(name)?.[1] ?? [])
     .toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }));
   const paths = [RELEASE, ...versions].map((version) => cachedPath('kubectl', version));
-  return [...paths, legacyPath()].find(existsSync) ?? cachedPath('kubectl', RELEASE);
+  return paths.find(existsSync) ?? cachedPath('kubectl', RELEASE);
 }
 
 /**
@@ -36,8 +30,6 @@ export function keptKubectl(): string {
  * kubectl runs on the host, so that local files, editors and `port-forward` work.
  */
 export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<string> {
-  if (keptKubectl() === legacyPath())
-    await keep('kubectl', (target) => copyFile(legacyPath(), target).then(() => versionOf(target)));
   const kept = [keptKubectl()].find(existsSync);
   // Reuse the cached kubectl if it is the expected release. Without `mayFetch`, reuse any cached version, so that a user who already chose
   // a different version is not asked again.

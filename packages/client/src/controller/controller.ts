@@ -3,7 +3,6 @@ import { isStatus } from '@kubelab/api';
 import type { Cause } from '@kubelab/api/trace';
 import {
   type Clock,
-  familiesOf,
   isInternalError,
   type Logger,
   reportInternalError,
@@ -52,7 +51,7 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
     remember(key, currentCauses());
     queue.addAfter(key, afterMs);
   });
-  return { name: spec.name, run, metrics: () => familiesOf((scrape) => queue.metrics.collect(scrape)) };
+  return { name: spec.name, run };
 
   async function run(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { request } from 'node:https';
 import { test } from 'node:test';
 import { ConfigMap } from '@kubelab/api';
-import { metricsText, realClock, silentLogger, Tally } from '@kubelab/component-base';
+import { counter, Metrics, realClock, silentLogger } from '@kubelab/component-base';
 import { FakeClock, freePort } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
 import { FakeKubeClient } from '../testing/index.ts';
@@ -47,8 +47,8 @@ test('health checks are public, and metrics require authorization by the API ser
     return { status } as R;
   };
   const port = await freePort();
-  const passes = new Tally('passes_total', 'Passes');
-  passes.add({ name: 'a "b"' });
+  const metrics = new Metrics();
+  metrics.add(counter('passes_total', 'Passes', ['name']), { name: 'a "b"' });
   const close = await serveSecurely({
     name: 'kube-scheduler',
     flags: {
@@ -63,7 +63,7 @@ test('health checks are public, and metrics require authorization by the API ser
     log: silentLogger,
     allowsAnonymous: true,
     publicPaths: ['/metric', '/open/*'],
-    metrics: () => metricsText([passes.family, passes.family]),
+    metrics,
   });
   t.after(close);
   assert.deepEqual(await get(port, '/healthz'), { code: 200, text: 'ok' });
@@ -80,7 +80,7 @@ test('health checks are public, and metrics require authorization by the API ser
   assert.equal(code, 200);
   assert.equal(text.match(/^# TYPE passes_total counter$/gm)?.length, 1);
   assert.match(text, /^passes_total\{name="a \\"b\\""\} 1$/m);
-  assert.match(text, /^process_resident_memory_bytes \d+$/m);
+  assert.match(text, /^kubernetes_build_info\{/m);
   assert.equal((await get(port, '/metrics/slis', 'somebody')).code, 403);
   const slis = await get(port, '/metrics/slis', 'prometheus');
   assert.match(slis.text, /^kubernetes_healthcheck\{name="ping",type="healthz"\} 1$/m);
@@ -103,7 +103,7 @@ test('TokenReviews are sent with tokenClient and SubjectAccessReviews with acces
     accessClient: answering({ allowed: true }),
     clock: realClock,
     log: silentLogger,
-    metrics: () => '',
+    metrics: new Metrics(),
   });
   t.after(stop);
   assert.equal((await get(port, '/metrics', 'any')).code, 200);
@@ -122,7 +122,7 @@ test('client certificates are verified against the CA that the API server publis
     'client-ca-file': undefined,
   };
   const flags = { 'bind-address': '127.0.0.1', 'secure-port': port, ...files };
-  const options = { name: 'kube-scheduler', flags, client, clock, log: silentLogger, metrics: () => '' };
+  const options = { name: 'kube-scheduler', flags, client, clock, log: silentLogger, metrics: new Metrics() };
   t.after(await serveSecurely({ ...options, looksUpClientCa: true, allowsAnonymous: true }));
   const codes = async () => {
     await clock.advance(10_000);

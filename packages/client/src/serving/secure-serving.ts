@@ -11,10 +11,8 @@ import {
   type FlagSpecs,
   HealthMetrics,
   type Logger,
-  Metrics,
+  type Metrics,
   METRICS_CONTENT_TYPE,
-  metricsText,
-  processMetrics,
   runHealthChecks,
   servePort,
 } from '@kubelab/component-base';
@@ -57,10 +55,7 @@ export interface ServingOptions extends ReviewClients {
   readonly checks?: Readonly<Record<string, () => boolean>>;
   /** Named checks that apply only to `/readyz`. */
   readonly readyChecks?: Readonly<Record<string, () => boolean>>;
-  /** Checks that are only served under their own path, such as `/healthz/NAME`. */
-  readonly unlistedChecks?: Readonly<Record<string, () => boolean>>;
-  /** The member's registry. Earlier releases took a function that returns the text of a scrape, which still works. */
-  readonly metrics: Metrics | (() => string | Promise<string>);
+  readonly metrics: Metrics;
   /** While this returns true, the port also serves `/metrics` to everyone without TLS, as CoreDNS does. */
   readonly servesPlainMetrics?: () => boolean;
 }
@@ -73,11 +68,10 @@ const HEALTH = ['/healthz', '/livez', '/readyz'];
  */
 export async function serveSecurely(options: ServingOptions): Promise<() => void> {
   const { flags, log, metrics } = options;
-  const registry = metrics instanceof Metrics ? metrics : new Metrics();
-  registry.onScrape(collectBuildInfo);
+  metrics.onScrape(collectBuildInfo);
   if (flags['secure-port'] === 0) return () => undefined;
   const auth = new DelegatedAuth(options);
-  const slis = new HealthMetrics(registry);
+  const slis = new HealthMetrics(metrics);
   let https: Promise<() => Promise<HttpsServer>> | undefined;
   // Create the TLS server, and a certificate if one is needed, when the first connection arrives. Doing it earlier would slow down startup,
   // and most processes never get a request.
@@ -100,7 +94,7 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
   const { servesPlainMetrics } = options;
   const close = await servePort(
     { port: flags['secure-port'], host: flags['bind-address'] },
-    servesPlainMetrics === undefined ? serveTls : withPlainMetrics(serveTls, registry, servesPlainMetrics),
+    servesPlainMetrics === undefined ? serveTls : withPlainMetrics(serveTls, metrics, servesPlainMetrics),
   );
   log.info('serving health and metrics', { address: flags['bind-address'], port: flags['secure-port'] });
   return close;
@@ -156,7 +150,6 @@ async function answer(
       const checks = {
         ...options.checks,
         ...(url.pathname.startsWith('/readyz') && options.readyChecks),
-        ...(!HEALTH.includes(url.pathname) && options.unlistedChecks),
       };
       const { code, text } = runHealthChecks(checks, url, slis);
       return send(code, text);
@@ -177,13 +170,10 @@ async function answer(
     }
     const { metrics } = options;
     const [, name] = /^\/metrics\/(\w+)$/.exec(url.pathname) ?? [];
-    const page =
-      name === 'slis' ? slis.page : metrics instanceof Metrics ? metrics.findPage(name ?? '') : undefined;
+    const page = name === 'slis' ? slis.page : metrics.findPage(name ?? '');
     if (page !== undefined) return send(200, await page.text(), METRICS_CONTENT_TYPE);
     if (url.pathname !== '/metrics') return send(404, '404 page not found\n');
-    const text =
-      metrics instanceof Metrics ? await metrics.text() : (await metrics()) + metricsText(processMetrics());
-    send(200, text, METRICS_CONTENT_TYPE);
+    send(200, await metrics.text(), METRICS_CONTENT_TYPE);
   } catch (error) {
     send(500, `${errorMessage(error)}\n`);
   }

@@ -1,6 +1,7 @@
 import { deepEqual, equal, match, throws } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { Metrics } from '../metrics.ts';
 import { parseFlags, UsageError } from '../flags.ts';
 import { silentLogger } from '../log.ts';
 import { startMember } from '../member.ts';
@@ -14,8 +15,12 @@ test('individual gates override AllAlpha and AllBeta, and locked gates do not ch
   equal(gates.enabled('EnvFiles'), false);
   equal(gates.enabled('WatchList'), true);
   equal(gates.enabled('InPlacePodVerticalScaling'), true);
-  const sample = gates.metrics.samples.find(({ labels }) => labels?.['name'] === 'EnvFiles');
-  deepEqual(sample, { labels: { name: 'EnvFiles', stage: 'BETA' }, value: 0 });
+});
+
+test('the metrics show whether each gate is on', async () => {
+  const metrics = new Metrics();
+  metrics.onScrape(new FeatureGates(['EnvFiles=false']).collect);
+  match(await metrics.text(), /^kubernetes_feature_enabled\{name="EnvFiles",stage="BETA"\} 0$/m);
 });
 
 const refused: readonly (readonly [string, RegExp])[] = [

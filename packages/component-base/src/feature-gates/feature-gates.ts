@@ -1,8 +1,6 @@
-import { must } from '../assert.ts';
 import type { FlagSpec } from '../flags.ts';
 import { parseGoBoolean } from '../flags.ts';
 import { gauge, type Metrics } from '../metrics.ts';
-import { familiesOf, type MetricFamily } from '../metric-families.ts';
 import { FEATURE_GAPS } from './feature-gaps.ts';
 import { type Feature, type FeatureSpec, KNOWN_FEATURES } from './known-features.ts';
 
@@ -45,11 +43,6 @@ export class FeatureGates {
   readonly collect = (scrape: Metrics): void => {
     for (const [name, { stage }] of SPECS) scrape.set(ENABLED, { name, stage }, this.#isOn(name) ? 1 : 0);
   };
-
-  /** @deprecated Use `collect`. */
-  get metrics(): MetricFamily {
-    return must(familiesOf(this.collect)[0], 'there are feature gates');
-  }
 }
 
 function readSetting(setting: string): readonly [name: string, isOn: boolean] {

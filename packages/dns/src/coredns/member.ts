@@ -7,7 +7,6 @@ import {
   createLogger,
   errorMessage,
   type FlagSpecs,
-  Metrics,
   parseDuration,
 } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
@@ -46,7 +45,7 @@ export const coredns: ComponentOptions<typeof flags> = {
       ? { argv: argv.map((word) => word.replace(/^-(?=\w\w)/, '--')), notices: [] }
       : undefined,
   async start(context) {
-    const { flags, log, clock, metrics = new Metrics(), signal, onStop, beforeStop } = context;
+    const { flags, log, clock, metrics, signal, onStop, beforeStop } = context;
     let chains: Chains | undefined;
     let cluster: Cluster | undefined;
     let waitingLoggedAtMs = -Infinity;

@@ -103,14 +103,6 @@ export class Member {
   get clusterView(): ClusterView {
     return this.membershipManager.clusterView;
   }
-  /** Deprecated: the former name of `clusterView`. */
-  get membership(): ClusterView {
-    return this.clusterView;
-  }
-  /** Deprecated: the former name of `membershipManager`. */
-  get cluster(): MembershipManager {
-    return this.membershipManager;
-  }
   get applied(): number {
     return this.#applied;
   }

@@ -46,8 +46,6 @@ export interface StartUpOptions {
   readonly walSegmentBytes?: number;
   /** Called if there is no data, to determine how this member starts. By default it bootstraps the cluster that its flags describe. */
   readonly join?: () => Promise<Founding>;
-  /** Deprecated: the former name of `join`. */
-  readonly admit?: () => Promise<Founding>;
   /** Continue with the current data as a cluster of one member. */
   readonly forceNewCluster?: boolean;
 }
@@ -156,7 +154,7 @@ async function foundingIn(folder: string, options: StartUpOptions): Promise<Foun
     ? // Written by a version without founding records. Its members used their flags at each start, and their logs started at 1.
       { ...foundingOf(cluster), first: NOTHING }
     : {
-        ...(await ((options.join ?? options.admit)?.() ?? foundingOf(cluster))),
+        ...(await (options.join?.() ?? foundingOf(cluster))),
         incarnation: options.random.uuid(),
       };
   await writeFounding(disk, folder, founding);

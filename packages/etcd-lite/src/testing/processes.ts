@@ -126,10 +126,6 @@ export class ProcessCluster {
     const { log = '' } = this.members.find((each) => each.name === name) ?? {};
     return readFileSync(log, 'utf8').slice(-TERMINATION_MESSAGES_LENGTH);
   }
-  /** Deprecated: the former name of `terminationMessages`. */
-  lastWords(name: string): string {
-    return this.terminationMessages(name);
-  }
 
   /** Sends a signal to a running member, without waiting for the effect. */
   signal(name: string, signal: NodeJS.Signals): void {

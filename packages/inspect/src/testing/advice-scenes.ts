@@ -408,4 +408,4 @@ export const ADVICE_SCENES = {
     scene('Pod/p', pending('p', 'were unschedulable'), node('up', { unschedulable: true }), tainted('team')),
   ],
   'undo-rollout': unless(updated, make(REPLICA_SETS, 'old', { status: { readyReplicas: 0 } })),
-} satisfies Record<Exclude<Action, 'label-node'>, [right: Scene, wrong: Scene]>;
+} satisfies Record<Action, [right: Scene, wrong: Scene]>;

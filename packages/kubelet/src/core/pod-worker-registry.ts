@@ -14,7 +14,7 @@ export interface PodWorkerHandle {
   readonly usesResources: boolean;
   /** False once `remove` has been called. */
   readonly isInApi: boolean;
-  /** The cached snapshot, unless it is outdated. The name is released, through `createKubelet().pods`. */
+  /** The cached snapshot, unless it is outdated. */
   readonly knownRuntime: PodSnapshot | undefined;
   /** The resize that the pod is waiting for, unless the pod is being deleted or the resize is infeasible. */
   readonly pendingResize: PendingResize | undefined;

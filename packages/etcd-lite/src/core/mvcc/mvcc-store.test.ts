@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { must, type Random, seededRandom } from '@kubelab/component-base';
+import { type Random, seededRandom } from '@kubelab/component-base';
 import type { EtcdError } from '../errors.ts';
 import { versionsByRevision } from './by-revision.ts';
 import { BEYOND_ALL_KEYS, type KeyRange } from './keys.ts';
@@ -179,15 +179,4 @@ describe('the MVCC store', () => {
     assert.equal(store.sweep(), true);
     assert.equal(history?.versions.length, 1);
   });
-});
-
-test('a key can still be deleted through the deprecated bury() and writeRevision', () => {
-  const store = new MvccStore();
-  const written = put(store, 'a', '1');
-  const revision = store.begin().writeRevision;
-  store.finish(revision, [store.bury(must(store.range(ALL, 0).kvs[0]).history, revision, 0)]);
-  assert.deepEqual(
-    [store.revision, contents(store), contents(store, written)],
-    [written + 1, {}, { a: '1' }],
-  );
 });

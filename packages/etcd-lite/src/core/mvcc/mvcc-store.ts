@@ -154,11 +154,6 @@ export class MvccStore {
     return this.#append(this.#write(history, numbers, EMPTY_BYTES));
   }
 
-  /** Deprecated: the former name of `writeTombstone`. */
-  bury(history: KeyHistory, modRevision: number, sub: number): KeyVersion {
-    return this.writeTombstone(history, modRevision, sub);
-  }
-
   #historyOf(key: KeyText): KeyHistory {
     const known = this.#index.get(key);
     if (known !== undefined) return known;
@@ -351,10 +346,6 @@ export class MvccTxn {
   /** The revision that reads within the transaction see: its own writes are included. */
   get revision(): number {
     return this.#changes.length > 0 ? this.#revision : this.#revision - 1;
-  }
-  /** The revision assigned to the transaction's writes. */
-  get writeRevision(): number {
-    return this.#revision;
   }
   get changes(): readonly KeyVersion[] {
     return this.#changes;

@@ -29,8 +29,6 @@ const WARNINGS = {
   grant: undefined,
   'label-namespace':
     'NetworkPolicies and other Gateways that select these labels then apply to the namespace too.',
-  /** No longer suggested. The name stays, because it is part of a released type. */
-  'label-node': undefined,
   'lower-partition': 'This restarts the remaining pods, one at a time.',
   'raise-maximum': undefined,
   'recreate-binding': 'This deletes the binding first, and gives its subjects all permissions of that role.',
