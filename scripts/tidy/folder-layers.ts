@@ -38,7 +38,14 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
   ],
   cli: [
     ['core', 'disk-errors.ts', 'reporter.ts', 'suggestions.ts', 'kubelab-version.ts', 'this-command.ts'],
-    ['archive-file.ts', 'output.ts', 'write-user-file.ts', 'user-folders.ts', 'yaml-file.ts'],
+    [
+      'archive-file.ts',
+      'lab-remover.ts',
+      'output.ts',
+      'write-user-file.ts',
+      'user-folders.ts',
+      'yaml-file.ts',
+    ],
     ['command.ts', 'terminal.ts', 'demo', 'doctor', 'join', 'kubeconfig'],
     ['cluster', 'completion', 'kubectl', 'stand-in'],
     ['addons', 'forbidden', 'kind', 'status', 'trace'],

@@ -1,11 +1,10 @@
 /** The temporary labs of a crash test, one for each job. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import type { Cluster } from '@kubelab/crashtest';
 import { LabFolder, openLab } from '@kubelab/lab';
 import { shieldChildren } from '@kubelab/lab/processes';
+import { LabRemover } from '../lab-remover.ts';
 import { downLab } from '../operations/down.ts';
 import { recordLab } from '../operations/record.ts';
 import { createSave, resetToSave } from '../operations/saves.ts';
@@ -17,15 +16,6 @@ import { readConfigFile } from '../up/config-file.ts';
 import { temporaryLabFolder } from '../user-folders.ts';
 
 const SAVE = 'after-setup';
-/**
- * A shell script that waits for its stdin to close, and then removes the labs and their folder. Its stdin also closes if this process is
- * killed.
- */
-const REMOVE = [
-  'read _; folder=$1; names=$2; shift 2; failed=',
-  'for name in $names; do "$@" "--name=$name" >/dev/null || failed=1; done',
-  '[ -z "$failed" ] && find "$folder" -xdev -delete',
-].join('; ');
 
 export class ScratchLab implements AsyncDisposable {
   /** A temporary folder, which is removed with the lab. */
@@ -51,8 +41,13 @@ export class ScratchLab implements AsyncDisposable {
     this.#names = names;
     // From here on, this process and the lab's processes cannot reach the user's labs or kubeconfig.
     Object.assign(process.env, this.env, { KUBECONFIG: join(folder, 'none') });
-    const words = ['-c', REMOVE, 'sh', folder, names.join(' '), ...THIS_COMMAND, 'down'];
-    this.#remover = spawn('/bin/sh', words, { detached: true, stdio: ['pipe', 'ignore', 'inherit'] });
+    this.#remover = new LabRemover({
+      command: THIS_COMMAND,
+      names,
+      folder,
+      env: process.env,
+      stderr: 'inherit',
+    });
   }
 
   /**
@@ -85,9 +80,7 @@ export class ScratchLab implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#shield[Symbol.dispose]();
-    this.#remover.stdin.end();
-    if (this.#remover.exitCode === null && this.#remover.signalCode === null)
-      await once(this.#remover, 'exit');
+    await this.#remover.removeNow();
   }
 }
 

@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { resolve as resolvePath } from 'node:path';
 import { harmless } from '@kubelab/component-base/errors';
@@ -12,8 +12,8 @@ export type { Lab, LabMember, LabOptions, LabStatus } from './types.ts';
 const INITIAL_SAVE = 'first-ready';
 const UNNAMED_SAVE = 'unnamed';
 
-/** Running labs, which are removed when the process ends. */
-const running = new Map<string, { readonly runner: LabRunner; readonly record: string | undefined }>();
+/** The file to record each running lab to. */
+const recordings = new Map<LabRunner, string>();
 const RECORD_MS = 300_000;
 /** True once the exit listener is installed. All labs in the process share one listener. */
 let watchesExit = false;
@@ -22,21 +22,21 @@ let watchesExit = false;
 export async function createLab(options: LabOptions = {}): Promise<Lab> {
   const name = options.name ?? `test-${randomBytes(4).toString('hex')}`;
   const home = options.home ?? (await temporaryLabFolder('kubelab-'));
-  const runner = new LabRunner(name, home);
-  const entry = { runner, record: options.record && resolvePath(options.record) };
+  const runner = new LabRunner(name, home, options.home === undefined);
   let isEnding = false;
   const down = async (): Promise<void> => {
     if (isEnding) return;
     isEnding = true;
+    const file = recordings.get(runner);
     // Only warn if recording fails, so that the cleanup still runs and a test's real failure is not hidden.
-    if (entry.record !== undefined)
-      await runner.call('record', entry.record).catch((error: Error) => process.emitWarning(error.message));
-    running.delete(name);
+    if (file !== undefined)
+      await runner.call('record', file).catch((error: Error) => process.emitWarning(error.message));
+    recordings.delete(runner);
+
     await runner.call('down');
     if (options.home === undefined) await removeTree(home);
   };
-  endWithProcess();
-  running.set(name, entry);
+  if (options.record) recordAtExit(runner, resolvePath(options.record));
   try {
     await runner.call('up', flagsOf(options), options.onOutput);
     if (options.images !== undefined && options.images.length > 0) await runner.call('load', options.images);
@@ -100,23 +100,18 @@ export function parseExports(text: string): Record<string, string> {
   );
 }
 
-/**
- * Removes labs that are still running when the process exits. An exit handler cannot await the helper process, so it spawns kubelab
- * commands instead.
- */
-function endWithProcess(): void {
+/** Records synchronously, because an exit handler cannot wait, and CI collects the file as soon as the process exits. */
+function recordAtExit(runner: LabRunner, file: string): void {
+  recordings.set(runner, file);
   if (watchesExit) return;
+
   watchesExit = true;
   process.on('exit', () => {
-    for (const [name, { runner, record }] of running) {
-      // Record synchronously, because CI collects the file as soon as the process exits.
-      if (record !== undefined)
-        spawnSync(COMMAND, ['record', record, '--name', name], {
-          env: runner.env,
-          stdio: ['ignore', 2, 2],
-          timeout: RECORD_MS,
-        });
-      spawn(COMMAND, ['down', '--name', name], { env: runner.env, detached: true, stdio: 'ignore' }).unref();
-    }
+    for (const [{ name, env }, path] of recordings)
+      spawnSync(COMMAND, ['record', path, '--name', name], {
+        env,
+        stdio: ['ignore', 2, 2],
+        timeout: RECORD_MS,
+      });
   });
 }

@@ -2,14 +2,16 @@
  * Runs a lab's operations in a helper process (`serve.ts`), because the operations need Node 24, change `process.env` and handle signals.
  *
  * This file and `index.ts` run in the user's own process, which may use any Node version from 18 on. The only other kubelab code that they
- * may import is therefore `user-folders.ts`, `errors.ts` and `remove-tree.ts`.
+ * may import is therefore `user-folders.ts`, `lab-remover.ts`, `errors.ts` and `remove-tree.ts`.
  */
-import { spawn } from 'node:child_process';
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { dirname } from 'node:path';
+import { dirname, resolve as resolvePath } from 'node:path';
 import { createInterface } from 'node:readline';
+import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { harmless } from '@kubelab/component-base/errors';
+import { LabRemover } from '../lab-remover.ts';
 import type { Calls } from './serve.ts';
 
 /** The path of the launcher script, which finds a suitable Node.js version. */
@@ -20,15 +22,24 @@ const IDLE_MS = 10_000;
 type Result<Name extends keyof Calls> = Awaited<ReturnType<Calls[Name]>>;
 type OnOutput = ((line: string) => void) | undefined;
 
-/** Runs the calls and commands of one lab. */
+/** Runs the calls and commands of one lab, and has the lab removed if this process ends without calling `down`. */
 export class LabRunner {
-  readonly #name: string;
+  readonly name: string;
   readonly #home: string;
+  readonly #remover: LabRemover;
   #idle: Helper | undefined;
 
-  constructor(name: string, home: string) {
-    this.#name = name;
-    this.#home = home;
+  constructor(name: string, home: string, isHomeTemporary: boolean) {
+    this.name = name;
+    this.#home = resolvePath(home);
+    this.#remover = new LabRemover({
+      command: [COMMAND],
+      names: [name],
+      folder: isHomeTemporary ? this.#home : undefined,
+      env: this.env,
+      // A test runner waits until every process has closed the test's output.
+      stderr: 'ignore',
+    });
   }
 
   get env(): NodeJS.ProcessEnv {
@@ -44,18 +55,21 @@ export class LabRunner {
     onOutput?: OnOutput,
   ): Promise<Result<Name>> {
     const { env } = this;
-    const helper = this.#idle?.canRunIn(env) === true ? this.#idle : new Helper(this.#name, env);
+    const helper =
+      this.#idle?.canRunIn(env) === true ? this.#idle : new Helper(this.name, env, this.#remover);
     this.#idle = undefined;
     const result = await helper.call(name, argument, onOutput);
-    if (name === 'down') helper.end();
-    else this.#idle = helper;
+    if (name === 'down') {
+      helper.end();
+      this.#remover.cancel();
+    } else this.#idle = helper;
     return result as Result<Name>;
   }
 
   /** Runs a kubelab command on this lab and returns its stdout. */
   command(words: readonly string[]): Promise<string> {
     return new Promise((resolve, reject) => {
-      const child = spawn(COMMAND, [...words.slice(0, 1), '--name', this.#name, ...words.slice(1)], {
+      const child = spawn(COMMAND, [...words.slice(0, 1), '--name', this.name, ...words.slice(1)], {
         env: this.env,
         stdio: ['ignore', 'pipe', 'pipe'],
       });
@@ -80,8 +94,12 @@ class Helper {
   #stderr = '';
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(lab: string, env: NodeJS.ProcessEnv) {
-    const child = spawn(COMMAND, ['serve-library', lab], { env });
+  constructor(lab: string, env: NodeJS.ProcessEnv, { lifeline }: LabRemover) {
+    // The removal must wait for a call that is still running, which could otherwise start the lab again.
+    const child = spawn(COMMAND, ['serve-library', lab], {
+      env,
+      stdio: ['pipe', 'pipe', 'pipe', lifeline.writable ? lifeline : 'ignore'],
+    }) as ChildProcessWithoutNullStreams;
     this.#child = child;
     this.#context = contextOf(env);
     this.#lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
@@ -110,6 +128,10 @@ class Helper {
     for (let line = await this.#lines.next(); line.done !== true; line = await this.#lines.next()) {
       const [text = '', reply] = line.value.split('\x1e');
       if (reply !== undefined) {
+        // What the call wrote to stderr may not have been read yet.
+        await setImmediate();
+        if (this.#stderr.trim() !== '') process.emitWarning(`kubelab ${name}: ${this.#stderr.trim()}`);
+
         this.#timer = setTimeout(() => this.end(), IDLE_MS);
         // An idle helper must not keep the importing process alive.
         for (const handle of [...handles, this.#timer]) handle.unref();

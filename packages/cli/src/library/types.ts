@@ -2,7 +2,7 @@
 export interface LabOptions {
   /** The default is a new unique name. */
   readonly name?: string;
-  /** The default is `docker` if a container engine is running, otherwise `netns`, otherwise `hollow` (no containers). */
+  /** The default is `docker` if a container engine is running, and otherwise `netns`. `hollow` nodes run no containers. */
   readonly driver?: 'docker' | 'netns' | 'hollow';
   /** Runs the members in one process. The default driver is then `hollow`. */
   readonly light?: boolean;

@@ -38,6 +38,8 @@ export interface LabRequest extends LabBasics, Omit<RequestSettings, keyof LabBa
   readonly controlPlaneSettings?: readonly NodeSettings[] | undefined;
   /** Selects upstream programs, an external etcd and extra flags. If absent, an existing lab keeps its current settings. */
   readonly parts?: PartChoices | undefined;
+  /** True for a temporary lab, which takes no well-known ports. */
+  readonly isForTests?: boolean | undefined;
 }
 
 /** Provides free ports and networks on this machine. No two calls return the same value. */

@@ -140,9 +140,12 @@ async function allocator(
     taken,
   );
   // For a kind cluster, treat the default ports as taken. kind itself uses no well-known ports, and scripts for kind often start their own
-  // registry on port 5000.
+  // registry on port 5000. A test's lab leaves them to the user's own labs.
   const isFree = async (port: number) =>
-    request.kindCluster === undefined && !taken.has(port) && (await isUnused(port));
+    request.kindCluster === undefined &&
+    request.isForTests !== true &&
+    !taken.has(port) &&
+    (await isUnused(port));
   const [isApiPortFree, isPagePortFree, isRegistryPortFree] = await Promise.all(
     [API_PORT, PAGE_PORT, REGISTRY_PORT].map(isFree),
   );
