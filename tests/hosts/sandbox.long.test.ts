@@ -124,17 +124,19 @@ suite('a pod with limits is reachable through its Service', { skip, concurrency:
   }
 });
 
-suite('a lab falls back to hollow nodes, and says why', { skip }, () => {
-  for (const [conditions, command, why] of [
-    ['one-id', 'up', /images need 65536 user and group IDs, but this user namespace has 1/],
-    ['overlay-root no-sys-admin', 'kind', /the CAP_SYS_ADMIN capability is missing/],
-  ] as const) {
-    test(`"${command}" falls back to hollow nodes and says why, in a sandbox with these restrictions: ${conditions}`, async (t) => {
-      const section = await inSandbox(t, conditions, command);
-      assert.match(section('start'), /THE NODES ARE HOLLOW/);
-      assert.match(section('start'), why);
-      assert.match(section('doctor'), why);
-      assert.match(section('nodes'), / Ready /);
-    });
-  }
+suite('in a sandbox that cannot run containers', { skip }, () => {
+  test('"up --allow-hollow" creates hollow nodes, and says why', async (t) => {
+    const section = await inSandbox(t, 'one-id', 'up');
+    const why = /images need 65536 user and group IDs, but this user namespace has 1/;
+    assert.match(section('start'), /THE NODES ARE HOLLOW/);
+    assert.match(section('start'), why);
+    assert.match(section('doctor'), why);
+    assert.match(section('nodes'), / Ready /);
+  });
+
+  test('"kind create cluster" fails, and names the variable for hollow nodes', async (t) => {
+    const section = await inSandbox(t, 'overlay-root no-sys-admin', 'kind');
+    assert.match(section('start'), /ERROR: .*the CAP_SYS_ADMIN capability is missing/);
+    assert.match(section('start'), /KUBELAB_KIND_DRIVER=hollow/);
+  });
 });

@@ -15,7 +15,7 @@ if [ "$how" = kind ]; then
   code=$?
   name=$(ls .kubelab)
 else
-  lab up --nodes 1 --etcd 1 --apiservers 1 --timings kubernetes
+  lab up --allow-hollow --nodes 1 --etcd 1 --apiservers 1 --timings kubernetes
   code=$?
 fi
 trap 'lab down >down.log' EXIT

@@ -1,7 +1,7 @@
 import { apiAddress, describeLab } from '@kubelab/lab/plan';
 import { COMMON, type CommandInput, defineCommand } from '../command.ts';
 import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
-import { upLab } from '../operations/up.ts';
+import { upLab, type UpOptions } from '../operations/up.ts';
 import { tell, terminalReporter, warn } from '../terminal.ts';
 import { readConfigFile } from '../up/config-file.ts';
 import { UP_FLAGS } from '../up/flags.ts';
@@ -13,7 +13,7 @@ const UP = {
   summary:
     'Starts a lab and waits until it is ready. If the lab already exists, adds any missing nodes and components.',
   flags: UP_FLAGS,
-  async run({ flags }: CommandInput<typeof UP_FLAGS>, isForTests = false) {
+  async run({ flags }: CommandInput<typeof UP_FLAGS>, options: Partial<UpOptions> = {}) {
     const labName = (inFile: string | undefined) =>
       flags.name === COMMON.name.default ? (inFile ?? flags.name) : flags.name;
     const file = await readConfigFile(flags.config).catch(async (error: unknown) => {
@@ -21,7 +21,7 @@ const UP = {
     });
     const config = { ...file, notices: file.notices.map((notice) => `${flags.config}: ${notice}`) };
     const name = labName(config.name);
-    const started = await upLab({ name, settings: flags, config, isForTests }, terminalReporter());
+    const started = await upLab({ ...options, name, settings: flags, config }, terminalReporter());
     const { plan } = started.lab;
     if (describeLab(plan).getsNodeTools) {
       const { installOnNodes, SHELL_TOOLS } = await import('../kubectl/on-nodes.ts');
@@ -48,5 +48,10 @@ const UP = {
 
 export const up = defineCommand(UP);
 
+const FOR_TESTS = {
+  isForTests: true,
+  insteadOfHollow: "pass { driver: 'hollow' } to createLab for nodes that only simulate pods",
+};
+
 /** The library's `up`. Its labs run side by side, so they do not compete for the host's ports. */
-export const upForTests = defineCommand({ ...UP, run: (input) => UP.run(input, true) });
+export const upForTests = defineCommand({ ...UP, run: (input) => UP.run(input, FOR_TESTS) });

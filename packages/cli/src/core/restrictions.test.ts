@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BRIDGE_GAP, controllerGap, type Gap, withGaps } from '@kubelab/lab/plan';
-import { expectsDocker, realNodesAdvice, reasonAgainstDocker, requireFeatures } from './restrictions.ts';
+import { realNodesAdvice, reasonAgainstDocker, requireFeatures } from './restrictions.ts';
 
 const NO_TOOL: Gap = { feature: 'nftables', why: 'nft is not installed' };
 const NO_CGROUPS: Gap = { feature: 'cgroups', why: '/sys/fs/cgroup is not writable' };
@@ -19,10 +19,7 @@ test('a runtime or proxy mode that needs a missing host feature is rejected, and
   );
 });
 
-test('kubelab assumes that the user wants Docker if DOCKER_HOST is set, or if the daemon is starting or denies access', () => {
-  assert.equal(expectsDocker({ state: 'stopped' }, 'tcp://docker.test:2375'), true);
-  for (const state of ['waking', 'denied'] as const) assert.equal(expectsDocker({ state }, undefined), true);
-  for (const state of ['absent', 'stopped'] as const) assert.equal(expectsDocker({ state }, ''), false);
+test('in a restricted sandbox, the advice names other places to run kubelab', () => {
   assert.match(realNodesAdvice({ mend: 'start it' }, { isRestricted: true }), /Docker.*start it.*privileged/);
 });
 

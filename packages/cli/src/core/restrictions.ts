@@ -22,14 +22,6 @@ export function reasonAgainstDocker(gaps: readonly Gap[]): string | undefined {
   return gaps.find((gap) => !harmless(gap))?.why;
 }
 
-/**
- * Reports whether the user seems to want Docker. If so, an unavailable Docker engine is treated as an error, rather than as a limitation of
- * a sandbox.
- */
-export function expectsDocker({ state }: Pick<Engine, 'state'>, dockerHost: string | undefined): boolean {
-  return Boolean(dockerHost) || state === 'waking' || state === 'denied';
-}
-
 /** Returns advice for the user when neither the Docker driver nor the netns driver works. */
 export function realNodesAdvice(
   docker: Pick<Obstacle, 'mend'>,

@@ -157,7 +157,8 @@ async function planLessonLab(
   const nodes = kubeadm.nodes?.map(({ taints: _, ...node }) => node);
   const flags = { driver: wanted, timings, ...(!isSystemdName(name) && ORDINARY) };
   const asked = requestOf(name, flags, { ...kubeadm, nodes, conventions: undefined }, undefined);
-  const { driver, gaps } = await usableDriver(asked.driver, { mayInstall: yes, report });
+  // A lesson can be read on hollow nodes. It says that they run nothing, and none of its checks passes there.
+  const { driver, gaps } = await usableDriver(asked.driver, { mayInstall: yes, allowsHollow: true, report });
   await requireConsent(lessons, driver, yes);
   const request = { ...asked, driver, runtime: asked.runtime ?? (await chooseRuntime(driver, report.info)) };
   await using _lock = await takeCreationLock(folder, report.info);

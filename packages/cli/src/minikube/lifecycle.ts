@@ -16,6 +16,7 @@ import { describeRemoval, downLab } from '../operations/down.ts';
 import type { StartedLab } from '../operations/start.ts';
 import { upLab } from '../operations/up.ts';
 import type { Reporter } from '../reporter.ts';
+import { ASK_FOR_HOLLOW } from '../up/choose-driver.ts';
 import { nodeAddresses } from './addresses.ts';
 import { SWITCHES } from './core/addons.ts';
 import type { FlagsOf } from './core/commands.ts';
@@ -69,7 +70,7 @@ export async function startProfile(
       settings: { ...settings, ...(current === undefined && { like: 'minikube' }) },
       config: { ...config, nodes },
       notify: (notice) => report.warn(`warning: ${withMinikubeFlags(notice)}`),
-      insteadOfHollow: 'use "--driver hollow" for nodes that only simulate pods',
+      insteadOfHollow: ASK_FOR_HOLLOW,
     },
     report,
   );

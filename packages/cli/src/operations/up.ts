@@ -56,9 +56,9 @@ export interface UpOptions {
   readonly notify?: (notice: string) => void;
   /** The name of the cluster, if `kubelab kind` creates the lab. */
   readonly kindCluster?: string;
-  /** If set, `up` fails with this hint instead of falling back to hollow nodes. */
+  /** How to ask for hollow nodes with the caller's options. If it is set, the user is not offered them. */
   readonly insteadOfHollow?: string;
-  /** True if a new lab publishes no Services on localhost unless its settings ask for that. */
+  /** True if a new lab takes no well-known ports, and publishes no Services unless its settings ask for that. */
   readonly isForTests?: boolean;
   /** True if the members that the user has stopped stay down, unless the whole lab is stopped. */
   readonly keepsStopped?: boolean;
@@ -198,7 +198,12 @@ export async function resolveRequest(
       : [...ignoredSettings(settings, given, current), ...keptMembers(wanted, current)]),
   ];
   for (const warning of warnings) tell(notify === undefined ? `warning: ${warning}` : warning);
-  const choice = { mayInstall: settings.yes === true, report, insteadOfHollow, notify };
+  const choice = {
+    mayInstall: settings.yes === true,
+    allowsHollow: settings['allow-hollow'],
+    insteadOfHollow,
+    report,
+  };
   const known = current && describeLab(current);
   // If host features were missing last time, check the machine again, because the user may have installed them in the meantime.
   const isStale = known?.usesHostPrograms === true && known.gaps.length > 0;
@@ -238,6 +243,7 @@ export async function resolveRequest(
       runtime,
       parts,
       isOnKindNetwork,
+      isForTests,
     },
     isNotForLessons: config.nodes?.some((node) => node.name === LESSON_NODES[0]) || undefined,
     isFallback: wanted.driver === undefined && !describeDriver(driver).hasContainers,

@@ -76,10 +76,10 @@ test('waiting for a hung engine times out', async (t) => {
 
 const skip = (await probeNetns()).isRestricted === true && 'a restricted sandbox gets other advice';
 
-test('falling back to hollow nodes prints a warning, but requesting them does not', { skip }, async (t) => {
+test('allowed hollow nodes come with a warning, but requested ones do not', { skip }, async (t) => {
   onlyPrograms(t, {});
   const fallen = listener();
-  assert.equal((await chooseDriver(fallen)).driver, 'hollow');
+  assert.equal((await chooseDriver({ ...fallen, allowsHollow: true })).driver, 'hollow');
   assert.match(fallen.said(), /THE NODES ARE HOLLOW.*\n.*For real nodes, .*install Docker/);
   assert.match(
     await hollowNotice({ name: 'lab', isFallback: true } as LabPlan),
@@ -90,12 +90,25 @@ test('falling back to hollow nodes prints a warning, but requesting them does no
   assert.equal(asked.said() + (await hollowNotice({ name: 'lab', driver: 'hollow' } as LabPlan)), '');
 });
 
-test('a caller that needs containers gets an error instead of hollow nodes', { skip }, async (t) => {
+test('without containers, hollow nodes are used only if the user agrees', async (t) => {
   onlyPrograms(t, {});
-  await assert.rejects(chooseDriver({ ...listener(), insteadOfHollow: 'set a variable' }), {
-    message: /cannot run nodes with containers/,
-    hint: /install Docker.*, or set a variable$/,
+  const answering = (answer: string) => ({
+    mayInstall: false,
+    report: { ...SILENT, ask: async () => answer },
   });
+  const failure = { message: /cannot run nodes with containers/, hint: /install Docker.*"--driver hollow"/ };
+
+  await assert.rejects(chooseDriver({ ...listener(), mayInstall: true }), failure);
+  await assert.rejects(chooseDriver(answering('')), failure);
+  assert.equal((await chooseDriver(answering('y'))).driver, 'hollow');
+  await assert.rejects(chooseDriver({ ...answering('y'), insteadOfHollow: 'set a variable' }), {
+    hint: /, or set a variable$/,
+  });
+});
+
+test('if hollow nodes are allowed, an unsupported engine does not prevent a lab', async (t) => {
+  onlyPrograms(t, { docker: dockerScript(ENGINES.remote) });
+  assert.equal((await chooseDriver({ ...listener(), allowsHollow: true })).driver, 'hollow');
 });
 
 test('a lab that fell back to hollow nodes reports when real nodes become available', async (t) => {

@@ -10,9 +10,9 @@ import {
 import { type NetnsProbe, probeNetns, tryNode } from '@kubelab/lab/netns';
 import type { DriverName, Gap } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
-import { expectsDocker, realNodesAdvice, reasonAgainstDocker, sharesKernel } from '../core/restrictions.ts';
+import { realNodesAdvice, reasonAgainstDocker, sharesKernel } from '../core/restrictions.ts';
 import { EngineError } from '../core/up-errors.ts';
-import type { Reporter } from '../reporter.ts';
+import { agrees, type Reporter } from '../reporter.ts';
 import { offerPackages } from './apt.ts';
 import { hollowAlarm } from './hollow-notice.ts';
 
@@ -22,15 +22,14 @@ const HELPFUL: Readonly<Record<string, string>> = {
   iptables: 'nodes may not reach each other on a machine with its own firewall rules (Docker, ufw)',
 };
 
+export const ASK_FOR_HOLLOW = 'use "--driver hollow" for nodes that only simulate pods';
+
 export interface Choice {
   readonly mayInstall: boolean;
-  /**
-   * If set, fail with this hint instead of falling back to hollow nodes. In a sandbox that cannot run real nodes at all, the fallback still
-   * happens.
-   */
+  /** True if hollow nodes are acceptable on a machine that cannot run containers. */
+  readonly allowsHollow?: boolean | undefined;
+  /** How to ask for hollow nodes with the caller's options. If it is set, the user is not offered them. */
   readonly insteadOfHollow?: string | undefined;
-  /** Shows a warning even if the caller is quiet. */
-  readonly notify?: ((notice: string) => void) | undefined;
   readonly report: Reporter;
 }
 
@@ -41,8 +40,8 @@ export interface ChosenDriver {
 }
 
 /**
- * Chooses `docker` if a container engine responds, otherwise `netns`, otherwise `hollow`. Reports the reason, and installs missing tools if
- * allowed. If an engine responds but cannot run nodes, it throws instead of falling back, because the user expects real nodes.
+ * Chooses `docker` if a container engine responds, and otherwise `netns`. Reports the reason, and installs
+ * missing tools if allowed. It chooses `hollow` only if the user agrees, because failing tests pass there.
  */
 export async function chooseDriver(choice: Choice): Promise<ChosenDriver> {
   const tell = choice.report.info;
@@ -57,23 +56,31 @@ export async function chooseDriver(choice: Choice): Promise<ChosenDriver> {
     tell(`Driver: docker (a ${name} engine is running)`);
     return { driver: 'docker', gaps: engineGaps(engine) };
   }
-  if (refusal(engine) !== undefined) throw new EngineError(docker);
+  if (refusal(engine) !== undefined && choice.allowsHollow !== true) throw new EngineError(docker);
   const netns = await setUpNetns(choice);
   if (netns.ok) return chooseNetns(docker.why, netns.gaps ?? [], tell);
+
   const why = `${docker.why}; ${netns.why}`;
-  // In a restricted sandbox, always fall back to hollow nodes, because there is nothing that the user could fix.
-  const isSandbox =
-    threaded !== undefined ||
-    (netns.isRestricted === true && !expectsDocker(engine, process.env.DOCKER_HOST));
-  if (choice.insteadOfHollow !== undefined && !isSandbox)
+  const advice = realNodesAdvice(docker, netns);
+  if (!(await acceptsHollow(choice, why)))
     throw new UsageError(
       `this machine cannot run nodes with containers (${why})`,
-      `${docker.mend}, or ${choice.insteadOfHollow}`,
+      `${advice}, or ${choice.insteadOfHollow ?? ASK_FOR_HOLLOW}`,
     );
+
   tell(`Driver: hollow, nodes without containers (${why})`);
-  tell(hollowAlarm([`For real nodes, ${realNodesAdvice(docker, netns)}.`]));
-  choice.notify?.(`the nodes are hollow and run no containers (${why})`);
+  tell(hollowAlarm([`For real nodes, ${advice}.`]));
   return { driver: 'hollow', gaps: [] };
+}
+
+async function acceptsHollow({ allowsHollow, insteadOfHollow, report }: Choice, why: string) {
+  if (allowsHollow === true) return true;
+  if (insteadOfHollow !== undefined) return false;
+  return agrees(
+    report,
+    `This machine cannot run containers (${why}).`,
+    'Use hollow nodes, which only simulate pods?',
+  );
 }
 
 function chooseNetns(why: string, gaps: readonly Gap[], tell: Reporter['info']): ChosenDriver {

@@ -47,6 +47,7 @@ export const UP_FLAGS = {
       isLocked ? [] : `${name}=${!isDefault}`,
     ),
   },
+  'allow-hollow': toggle('use hollow nodes without asking if this machine cannot run containers'),
   'merge-kubeconfig': toggle('add the lab to ~/.kube/config as its current context; "down" removes it again'),
   wait: {
     type: 'duration',

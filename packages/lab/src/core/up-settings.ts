@@ -67,7 +67,7 @@ export const SETTINGS = {
       `lab "${lab}" runs on the ${value} driver`,
       `use another --name, or run "kubelab down --name ${lab}" to delete the lab and all its data`,
     ],
-    description: 'how the lab runs: docker, netns or hollow; default: the first that works on this machine',
+    description: 'how the lab runs: docker, netns or hollow; default: docker, or else netns',
   },
   light: {
     flag: 'light',
