@@ -175,7 +175,8 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
     });
     // Simulate the folder that is left behind when a process is killed in the middle of a push.
     await typed('lab shell images-1 -- mkdir -p /var/lib/kubelab/left/over', /^$/);
-    await typed('lab down', /removed/);
+    await typed('! lab down', /including the save demo\.[^]*Delete the lab\? \[y\/N\][^]*canceled/, 'n\n');
+    await typed('lab down', /removed/, 'y\n');
     assert.ok(!existsSync(labFolder()));
   },
   async cache() {
@@ -192,7 +193,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   async restore() {
     await typed('lab restore "my lab.tar.gz"', /is ready/);
     assert.ok(existsSync(join(labFolder(), 'images/registry/repositories/pushed/1')));
-    await typed('lab down', /removed/);
+    await typed('lab down --yes', /removed/);
     assert.ok(!existsSync(join(user.home, '.kubelab')));
   },
 };

@@ -25,7 +25,7 @@ async function assertNoUnusedData(): Promise<void> {
   assert.equal(folders.length, (await saves.names()).length);
 }
 
-testCommand('save', ['save', 'other'], async () => {
+testCommand('save', ['save', 'other', '--yes'], async () => {
   await createLab();
   await kubelab(['save', 'other']);
   await setWork('new');

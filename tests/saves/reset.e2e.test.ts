@@ -32,8 +32,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
   let firstReady: Record<string, object>;
   let saved: Record<string, object>;
   const reset = async (what: string) => {
-    const { code, stderr } = await lab.kubelab(['reset', 'shop'], { timeoutMs: 2 * WAIT_MS });
-    assert.equal(code, 0, `${what}: ${stderr}`);
+    const stderr = await lab.reset('shop', what);
     await lab.assertContents(saved, what);
     return stderr;
   };
@@ -162,7 +161,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
       const volumes = join(lab.folder, 'data', node, 'kubelet/volumes');
       const file = join(volumes, (await readdir(volumes))[0] ?? '', 'rows');
       await writeFile(file, 'one');
-      await lab.ok(['save', 'shop']);
+      await lab.ok(['save', 'shop', '--yes']);
       await lab.ok(['up', '--nodes=3']);
       await lab.ok(['remove', node, '--force', '--delete-data']);
       await reset('after nodes have changed');

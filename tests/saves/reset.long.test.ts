@@ -1,8 +1,7 @@
-import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@kubelab/component-base';
 import { type Damage, OF_MEMBERS, OF_OBJECTS, OF_THE_API } from '../support/damage.ts';
-import { SavedLab, WAIT_MS } from '../support/saved-lab.ts';
+import { SavedLab } from '../support/saved-lab.ts';
 
 const SEED = Number(process.env.SEED ?? 1);
 /** The minimum number of rounds. The test continues until it has used every kind of damage. */
@@ -42,8 +41,7 @@ test(`a reset restores the saved objects after each of ${KINDS} kinds of damage,
     // Ignore errors from all but the first damage step, because an earlier step may have removed an object that a later one needs.
     for (const [index, [, damage]] of damages.entries())
       await (index === 0 ? damage(lab, pick) : damage(lab, pick).catch(String));
-    const { code, stderr } = await lab.kubelab(['reset', 'shop'], { timeoutMs: 2 * WAIT_MS });
-    assert.equal(code, 0, `${what}: ${stderr}`);
+    const stderr = await lab.reset('shop', what);
     if (stderr.includes('rebuilding etcd')) renewalCount++;
     await lab.assertContents(saved, what);
   }

@@ -155,7 +155,7 @@ suite('a reset loses nothing', {
     assert.deepEqual([await describe('before-reset'), (await readdir(volumes)).length], [undo, 2]);
   });
 
-  test('if saving the undo state fails, reset asks interactive users to confirm, and only warns in scripts', {
+  test('if saving the undo state fails, reset asks interactive users to confirm, and fails in scripts', {
     skip: skipWithoutMounts,
   }, async (t) => {
     const past = await revision();
@@ -166,12 +166,11 @@ suite('a reset loses nothing', {
     const typed = await execute('script', ['-qec', line, '/dev/null'], { env, input: 'n\n' });
     assert.match(typed.stdout, /cannot be undone: ENOSPC[^]*Reset anyway\? \[y\/N\][^]*canceled/);
     assert.equal((await goBack(past)).reason, 'NoUndo');
-    await fails(['save', 'shop'], /ENOSPC/);
+    await fails(['save', 'shop', '--yes'], /ENOSPC/);
+    await fails(['reset', 'shop'], /cannot be undone: ENOSPC.* Nothing was reset/);
     await assertState('unsaved');
     assert.equal((await goBack(`${past}/no-undo`)).reason, undefined);
-    const { code, stderr } = await lab.kubelab(['reset', 'shop']);
-    assert.equal(code, 0, stderr);
-    assert.match(stderr, /^Warning: .*cannot be undone/m);
+    await lab.ok(['reset', 'shop', '--no-undo']);
     await assertState('saved');
     assert.deepEqual(await describe('before-reset'), undo);
   });
@@ -242,7 +241,7 @@ suite('a reset loses nothing', {
 
   test('the automatic undo save of a reset does not overwrite a save that the user named "before-reset"', async () => {
     await work('mine');
-    await lab.ok(['save', 'before-reset']);
+    await lab.ok(['save', 'before-reset', '--yes']);
     await work('later');
     const [, undo = ''] = /saved as "(.+)"/.exec((await lab.kubelab(['reset', 'before-reset'])).stderr) ?? [];
     await assertState('mine');

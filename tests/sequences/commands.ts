@@ -89,6 +89,7 @@ async function prepare(session: Session, lab: Model, command: Command): Promise<
       ];
     }
     case 'save':
+      return ['save', command.name, '--yes'];
     case 'reset':
       return [command.do, command.name];
     case 'backup':

@@ -176,6 +176,16 @@ export class SavedLab extends TestLab {
     return Object.fromEntries(found.flat(2));
   }
 
+  /** Resets the lab, if need be without an undo, as the error for an unreadable etcd suggests. Returns stderr. */
+  async reset(save: string, what: string): Promise<string> {
+    const options = { timeoutMs: 2 * WAIT_MS };
+    let outcome = await this.kubelab(['reset', save], options);
+    if (/cannot be undone: .*etcd.* Nothing was reset/.test(outcome.stderr))
+      outcome = await this.kubelab(['reset', save, '--no-undo'], options);
+    assert.equal(outcome.code, 0, `${what}: ${outcome.stderr}`);
+    return outcome.stderr;
+  }
+
   /**
    * Asserts that the lab's objects match `saved`. Names and UIDs must match immediately, and statuses must match once the controllers have
    * seen the pods.

@@ -51,6 +51,8 @@ export interface CommandInput<S extends FlagSpecs> {
   readonly words: readonly string[];
   /** The words after `--`. */
   readonly rest: readonly string[];
+  /** Whether `--name` was given. If not, a destructive command must call `requireDefaultLab`. */
+  readonly isNamed: boolean;
 }
 
 /** Defines a boolean flag that defaults to false. */
@@ -90,9 +92,16 @@ export function defineCommand<const S extends CommandFlags>(spec: CommandSpec<S>
       if (words.includes('-')) throw new UsageError('unexpected argument "-"');
       if (words.length < least || words.length > most)
         throw new UsageError(wrongCount(words, most), `kubelab ${spec.usage}`);
-      return (await spec.run({ flags, words, rest: separator < 0 ? [] : argv.slice(separator + 1) })) ?? 0;
+
+      const rest = separator < 0 ? [] : argv.slice(separator + 1);
+      return (await spec.run({ flags, words, rest, isNamed: isNamed(specs, own) })) ?? 0;
     },
   };
+}
+
+function isNamed(specs: FlagSpecs, argv: readonly string[]): boolean {
+  const name = { ...COMMON.name, default: undefined };
+  return parseCommandLine({ ...specs, name }, argv, { shortFlags }).flags.name !== undefined;
 }
 
 function wrongCount(words: readonly string[], most: number): string {

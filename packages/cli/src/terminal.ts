@@ -45,10 +45,16 @@ export async function ask(question: string, output: NodeJS.WriteStream): Promise
   return (await lines.question(question)).trim();
 }
 
-/** Warns that data is about to be lost. On a terminal it throws unless the user agrees; in a script it continues. */
-export async function confirmLoss(warning: string, question: string): Promise<void> {
-  process.stderr.write(`Warning: ${warning}\n`);
-  if (!process.stdin.isTTY || !process.stderr.isTTY) return;
+/** Reports whether there is a user who sees a question and can answer it. */
+export function hasTerminal(): boolean {
+  return isatty(0) && isatty(2);
+}
+
+/** Throws unless the user agrees to a loss of data. Without a terminal, the error ends with `withoutAsking`. */
+export async function confirmLoss(warning: string, question: string, withoutAsking = ''): Promise<void> {
+  if (!hasTerminal()) throw new Error(`${warning} ${withoutAsking}`);
+
+  warn(`Warning: ${warning}`);
   if (
     !/^y(es)?$/i.test(
       (await ask(`${question} [y/N] `, process.stderr).catch(harmless('no answer means no'))) ?? '',

@@ -21,6 +21,7 @@ import { type CommandName, KIND } from '../kind/core/commands.ts';
 import { contextOf, labNameOf } from '../kind/core/names.ts';
 import { addKindContext, kindKubeconfig, kubeconfigTarget, removeKindContext } from '../kind/kubeconfig.ts';
 import { archivesToLoad, dockerImagesToLoad, type ImagesToLoad } from '../kind/load.ts';
+import { requireSelectedLab } from '../kubeconfig/selected-lab.ts';
 import { KUBELAB_VERSION } from '../kubelab-version.ts';
 import { type Reporter, SILENT } from '../reporter.ts';
 import { syntaxOf } from '../stand-in/syntax.ts';
@@ -48,6 +49,8 @@ const HANDLERS: Readonly<Record<CommandName, (input: Input) => Promise<void> | v
     await createCluster(flags, report).catch(failedTo('create cluster'));
   },
   async 'delete cluster'({ cluster, flags, report }) {
+    if (!(flags.name ?? process.env.KIND_CLUSTER_NAME) && (await findCluster(cluster)) !== undefined)
+      await requireSelectedLab(labNameOf(cluster), `--name ${cluster}`, flags.kubeconfig);
     report.info(`Deleting cluster "${cluster}" ...`);
     await deleteCluster(cluster, flags.kubeconfig, report).catch(failedTo(`delete cluster "${cluster}"`));
   },

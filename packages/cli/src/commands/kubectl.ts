@@ -9,9 +9,10 @@ import { type OpenLab, openLab } from '@kubelab/lab';
 import { findProgram } from '@kubelab/lab/processes';
 import { type Command, defineCommand, toggle } from '../command.ts';
 import { repairLabKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
+import { requireDefaultLab } from '../kubeconfig/selected-lab.ts';
 import { cachedRelease, downloadHint } from '../kubectl/cache.ts';
 import { provideKubectl } from '../kubectl/provide.ts';
-import { splitArguments } from '../kubectl/words.ts';
+import { mayDelete, splitArguments } from '../kubectl/words.ts';
 import { warn } from '../terminal.ts';
 
 export const kubectl = clientCommand(
@@ -47,7 +48,10 @@ function clientCommand(name: Client, summary: string): Command {
     },
     // Any number of arguments is allowed, because `splitArguments` passes them all on to the client.
     words: [0, Infinity],
-    run: async ({ flags, rest }) => runWithLabKubeconfig(name, await openLab(flags.name), rest, flags.yes),
+    async run({ flags, rest, isNamed }) {
+      if (!isNamed && mayDelete(name, rest)) await requireDefaultLab();
+      return runWithLabKubeconfig(name, await openLab(flags.name), rest, flags.yes);
+    },
   });
   return {
     ...command,

@@ -6,6 +6,8 @@ import { nameFlag } from '../core/text.ts';
 import { isInKubeconfig, labSelection } from '../kubeconfig/current-context.ts';
 import type { ContextOptions } from '../kubeconfig/kubeconfig-text.ts';
 import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
+import { requireSelectedLab } from '../kubeconfig/selected-lab.ts';
+import { mayDelete } from '../kubectl/words.ts';
 import { KUBELAB_VERSION } from '../kubelab-version.ts';
 import { BUILT_IN, missingAddon, SWITCHES } from '../minikube/core/addons.ts';
 import { isCommand, readCall } from '../minikube/core/command-line.ts';
@@ -282,6 +284,11 @@ async function runCall({ path, flags, words, notices }: ReturnType<typeof readCa
   const report = hasEvents ? EVENT_REPORTER : terminalReporter();
   for (const notice of notices) report.warn(`warning: ${notice}`);
   try {
+    const isDestructive = path === 'kubectl' ? mayDelete(path, words) : /^(node )?delete$/.test(path);
+    if (isDestructive && flags['all'] !== true && !(given ?? process.env.MINIKUBE_PROFILE)) {
+      const lab = await findProfile(profile);
+      if (lab !== undefined) await requireSelectedLab(lab.folder.name, `-p ${profile}`);
+    }
     return await HANDLERS[path]({ profile, flags, words, report });
   } catch (error) {
     if (hasEvents)

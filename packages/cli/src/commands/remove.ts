@@ -12,6 +12,7 @@ import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../clus
 import { defineCommand, toggle } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
 import { releaseLink } from '../join/reserve-link.ts';
+import { requireDefaultLab } from '../kubeconfig/selected-lab.ts';
 import { nodeNames } from '../suggestions.ts';
 import { tell, warn } from '../terminal.ts';
 
@@ -35,7 +36,10 @@ export const remove = defineCommand({
   },
   words: [1, 1],
   suggest: [nodeNames],
-  run: ({ flags, words: [node = ''] }) => removeNode(flags.name, node, flags),
+  async run({ flags, words: [node = ''], isNamed }) {
+    if (!isNamed) await requireDefaultLab();
+    await removeNode(flags.name, node, flags);
+  },
 });
 
 interface RemoveOptions {

@@ -2,19 +2,22 @@ import { FIRST_READY } from '@kubelab/lab/saves';
 import { defineCommand, toggle } from '../command.ts';
 import { counted, nameFlag } from '../core/text.ts';
 import { DISK_FULL, diskHint } from '../disk-errors.ts';
+import { requireDefaultLab } from '../kubeconfig/selected-lab.ts';
 import { RESET_MS, resetToSave } from '../operations/saves.ts';
 import { saveNames } from '../suggestions.ts';
 import { confirmLoss, exitOnInterrupt, terminalReporter, warn } from '../terminal.ts';
 import { saveNameOf } from './save.ts';
 
+const NOT_RESET = 'Nothing was reset; "--no-undo" resets the lab anyway.';
+
 /**
- * A reset may go on without an undo if etcd is broken or the disk is full, because it can repair both. After
- * any other disk error, it would discard work that a second attempt can still save.
+ * The user is offered a reset without an undo if etcd is broken or the disk is full, because it can repair
+ * both. After any other disk error, it would discard work that a second attempt can still save.
  */
 async function onFailure(problem: string): Promise<void> {
   if (!DISK_FULL.test(problem) && (await diskHint(problem)) !== undefined)
-    throw new Error(`${problem} Nothing was reset; "--no-undo" resets the lab anyway.`);
-  await confirmLoss(problem, 'Reset anyway?');
+    throw new Error(`${problem} ${NOT_RESET}`);
+  await confirmLoss(problem, 'Reset anyway?', NOT_RESET);
 }
 
 export const reset = defineCommand({
@@ -32,7 +35,8 @@ export const reset = defineCommand({
   },
   words: [0, 1],
   suggest: [saveNames],
-  async run({ flags, words, rest }) {
+  async run({ flags, words, rest, isNamed }) {
+    if (!isNamed) await requireDefaultLab();
     const name = saveNameOf([...words, ...rest]) ?? FIRST_READY;
     const startMs = performance.now();
     const command = (to: string) => `"kubelab reset ${to}${nameFlag(flags)}"`;

@@ -4,9 +4,12 @@ import { openLab } from '@kubelab/lab';
 import { FIRST_READY, labSite, requireSaveName, type Save, SaveFolder } from '@kubelab/lab/saves';
 import { defineCommand, toggle } from '../command.ts';
 import { counted, nameFlag } from '../core/text.ts';
+import { requireDefaultLab } from '../kubeconfig/selected-lab.ts';
 import { createSave, deleteSave } from '../operations/saves.ts';
 import { saveNames } from '../suggestions.ts';
-import { confirmLoss, tell, terminalReporter } from '../terminal.ts';
+import { confirmLoss, hasTerminal, tell, terminalReporter } from '../terminal.ts';
+
+const NOT_SAVED = 'Nothing was saved; add "--yes" to replace it, or choose another name.';
 
 export const save = defineCommand({
   usage: 'save <name>',
@@ -16,14 +19,16 @@ export const save = defineCommand({
   },
   words: [0, 1],
   suggest: [saveNames],
-  async run({ flags, words, rest }) {
+  async run({ flags, words, rest, isNamed }) {
+    // Even a new save matters, because the user would rely on it for the lab that they work on.
+    if (!isNamed) await requireDefaultLab();
     const name = saveNameOf([...words, ...rest]);
     if (name === undefined) throw new UsageError('an argument is missing', 'kubelab save <name>');
     const lab = await openLab(flags.name);
     const site = labSite(lab);
     requireSaveName(name);
     if (!flags.yes && (await site.saves.names()).includes(name))
-      await confirmLoss(`This replaces the existing save "${name}".`, 'Continue?');
+      await confirmLoss(`This replaces the existing save "${name}".`, 'Continue?', NOT_SAVED);
     const { objects, volumes, nodes } = rowOf(await createSave(lab, name, terminalReporter()));
     const counts = `${counted(objects, 'object')}, ${counted(volumes, 'volume')} and ${counted(nodes, 'node')}`;
     tell(`saved ${counts}; "kubelab reset ${name}${nameFlag(lab.plan)}" restores this state`);
@@ -37,11 +42,12 @@ export const saves = defineCommand({
     json: toggle('print JSON: [{name, madeAt, revision, objects, volumes, nodes, bytes}]'),
     delete: { type: 'string', suggest: [saveNames], description: 'delete the save with this name' },
   },
-  async run({ flags }) {
+  async run({ flags, isNamed }) {
+    if (!isNamed && flags.delete !== undefined) await requireDefaultLab();
     const lab = await openLab(flags.name);
     const folder = new SaveFolder(lab.folder.images);
     if (flags.delete !== undefined) {
-      if (flags.delete === FIRST_READY && (await folder.names()).includes(FIRST_READY))
+      if (flags.delete === FIRST_READY && hasTerminal() && (await folder.names()).includes(FIRST_READY))
         await confirmLoss(
           `"${FIRST_READY}" cannot be recreated, and "kubelab reset" without a name needs it.`,
           'Delete it?',

@@ -40,10 +40,30 @@ export async function labSelection(lab: DriverLab): Promise<string[] | undefined
   return chosen && [`--cluster=${chosen.context?.cluster}`, `--context=${chosen.name}`];
 }
 
-/** Merges the files as kubectl does: missing ones are skipped, and the first to define a value wins. */
+/** Returns the `cluster` entry of the current context. */
+export async function currentCluster(files: readonly string[]) {
+  const { clusters, current } = await mergeFiles(files);
+  return clusters.find(({ name }) => name === current?.cluster)?.cluster;
+}
+
 async function readContexts(lab: DriverLab, files: readonly string[]) {
-  const { parseConfig } = await import('@kubelab/client');
-  const read = async (file: string) => ((await parseConfig(await savedText(file))) ?? {}) as Kubeconfig;
+  const { clusters, contexts, current } = await mergeFiles(files);
+  const own = (await ownEntries(lab).catch(harmless('a lab that never started is in no file')))
+    ?.clusters?.[0];
+  const labClusters = clusters
+    .filter(({ cluster }) =>
+      ['server', 'certificate-authority-data'].some((key) => own && cluster?.[key] === own.cluster?.[key]),
+    )
+    .map(({ name }) => name);
+  return { contexts, labClusters, current };
+}
+
+/** Merges the files as kubectl does: missing ones are skipped, and the first to define a value wins. */
+async function mergeFiles(files: readonly string[]) {
+  const read = async (file: string): Promise<Kubeconfig> => {
+    const text = await savedText(file);
+    return (text && (await (await import('@kubelab/client')).parseConfig(text))) || {};
+  };
   const configs =
     (await Promise.all(files.map(read)).catch(harmless('kubectl cannot use a broken kubeconfig either'))) ??
     [];
@@ -52,14 +72,8 @@ async function readContexts(lab: DriverLab, files: readonly string[]) {
       .flatMap((config) => config[list] ?? [])
       .filter((entry, at, all) => entry && all.findIndex((other) => other?.name === entry.name) === at);
 
-  const own = (await ownEntries(lab).catch(harmless('a lab that never started is in no file')))
-    ?.clusters?.[0];
-  const labClusters = entries('clusters')
-    .filter(({ cluster }) =>
-      ['server', 'certificate-authority-data'].some((key) => own && cluster?.[key] === own.cluster?.[key]),
-    )
-    .map(({ name }) => name);
   const contexts = entries('contexts');
   const name = configs.map((config) => config['current-context']).find(Boolean);
-  return { contexts, labClusters, current: contexts.find((entry) => entry.name === name)?.context };
+  const current = contexts.find((entry) => entry.name === name)?.context;
+  return { clusters: entries('clusters'), contexts, current };
 }

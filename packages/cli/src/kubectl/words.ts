@@ -1,5 +1,16 @@
 import { UsageError } from '@kubelab/component-base';
 
+/** The `kubelab` script leaves calls with kubectl's words to Node.js, so it has the same list. */
+const DELETING = {
+  kubectl: /^(delete|drain|replace|--prune(=.*)?)$/,
+  helm: /^(uninstall|un|delete|del|rollback)$/,
+};
+
+/** Reports whether a call may delete objects. The verb can be anywhere, because flags may come first. */
+export function mayDelete(client: keyof typeof DELETING, args: readonly string[]): boolean {
+  return args.some((word) => DELETING[client].test(word));
+}
+
 /**
  * Splits the arguments of `kubelab kubectl` or `kubelab helm` into those for kubelab and those for the tool. kubelab's flags must come
  * first, because the tool also uses `--name` and `--`. Everything from the first argument that is not a kubelab flag is passed to the tool.

@@ -9,6 +9,7 @@ import { otherClaims, withdrawClaim, withRemovalLock } from '@kubelab/lab/folder
 import { requireManagedMembers } from '@kubelab/lab/plan';
 import { stopProxy, stopPublisher } from '@kubelab/lab/processes';
 import { endFinisher } from '../cluster/finisher.ts';
+import { nameFlag } from '../core/text.ts';
 import { removeFromKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import type { Reporter } from '../reporter.ts';
 
@@ -16,6 +17,8 @@ export interface DownOptions {
   readonly name: string;
   /** Also removes kubelab's images from the host's container engine. */
   readonly images?: boolean;
+  /** Called with a warning if the lab has volume data or saves that the user made. If it throws, nothing changes. */
+  readonly confirm?: ((warning: string) => Promise<void>) | undefined;
 }
 
 export type Removal =
@@ -29,20 +32,24 @@ export type Removal =
   | { readonly found: 'leftovers' | 'nothing' };
 
 /** Stops a lab and deletes it with all its data. Succeeds if there is no such lab. */
-export function downLab({ name, images = false }: DownOptions, report: Reporter): Promise<Removal> {
+export function downLab(options: DownOptions, report: Reporter): Promise<Removal> {
+  const { name, images = false } = options;
   const folder = new LabFolder(name);
   const onWait = (pid: number) =>
     report.warn(`Waiting for process ${pid}, which is already removing lab "${name}"`);
   return withRemovalLock(folder.path, onWait, async () => {
     const lab = await openForRemoval(name);
-    return lab === undefined ? removeLeftovers(folder, images) : remove(lab, images, report);
+    return lab === undefined ? removeLeftovers(folder, images) : remove(lab, options, report);
   });
 }
 
-async function remove(lab: OpenLab, images: boolean, { warn }: Reporter): Promise<Removal> {
-  await endFinisher(lab.folder);
+async function remove(lab: OpenLab, options: DownOptions, { warn }: Reporter): Promise<Removal> {
+  const { images = false, confirm } = options;
   const { claimsWithData } = await import('../cluster/local-claims.ts');
   const claims = await claimsWithData(lab);
+  if (confirm !== undefined) await confirmRemoval(lab, claims, confirm);
+
+  await endFinisher(lab.folder);
   await stopProxy(lab);
   await stopPublisher(lab);
   await lab.driver.destroy(lab, { images });
@@ -53,6 +60,34 @@ async function remove(lab: OpenLab, images: boolean, { warn }: Reporter): Promis
   const otherFiles = await lab.folder.remove();
   await withdrawClaim(lab.folder.path);
   return { found: 'lab', claims, otherFiles };
+}
+
+async function confirmRemoval(
+  { folder }: OpenLab,
+  claims: readonly string[],
+  confirm: NonNullable<DownOptions['confirm']>,
+): Promise<void> {
+  const saves = await userSaves(folder);
+  const losses = [
+    ...(claims.length > 0 ? [`the data of ${someOf(claims, 10, 'other claims')}`] : []),
+    ...(saves.length > 0 ? [`the save${saves.length > 1 ? 's' : ''} ${someOf(saves, 10, 'others')}`] : []),
+  ];
+  if (losses.length === 0) return;
+  await confirm(
+    `This deletes lab "${folder.name}", including ${losses.join(', and ')}. To keep them, run "kubelab stop${nameFlag(folder)}" instead.`,
+  );
+}
+
+/** Returns the names of the saves that kubelab did not create by itself. */
+async function userSaves(folder: LabFolder): Promise<string[]> {
+  const { FIRST_READY, SaveFolder } = await import('@kubelab/lab/saves');
+  const saves = new SaveFolder(folder.images);
+  const names: string[] = [];
+  for (const name of await saves.names()) {
+    const save = await saves.read(name).catch(harmless("an unreadable save may be the user's"));
+    if (name !== FIRST_READY && save?.isUndo !== true) names.push(name);
+  }
+  return names;
 }
 
 async function removeContexts({ folder, plan }: OpenLab): Promise<void> {

@@ -37,7 +37,9 @@ export function allowedCommand([verb = '', ...rest]: readonly string[], lab: str
     if (name === 'help') flags.push('--help');
     // Accept `--name` if its value is the current lab, because the commands that kubelab suggests include this flag.
     else if (name === 'name' && (value ?? rest[++at]) === lab) continue;
-    else if (SWITCHES.includes(name)) flags.push(`--${name}=${value ?? true}`);
+    // For `learn`, `--yes` would trust a lesson on the user's behalf.
+    else if (SWITCHES.includes(name) || (verb === 'save' && name === 'yes'))
+      flags.push(`--${name}=${value ?? true}`);
     else if (WITH_VALUE.includes(name) || (verb === 'why' && OF_WHY.includes(name)))
       flags.push(`--${name}=${value ?? rest[++at] ?? ''}`);
     else if (WORD.test(word) && (!word.includes('/') || verb === 'why' || verb === 'trace')) words.push(word);
