@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import type { Ingress, Secret } from '@kubelab/api';
+import { noticesOf } from '@kubelab/api/ingress';
 import { hashSync } from 'bcryptjs';
 import { AccessGuard } from './access-guard.ts';
 import { accessOf } from './core/access.ts';
 import type { Access } from './core/routes.ts';
 import { corsOf } from './core/annotations.ts';
 import { isPassword, readHtpasswd } from './core/htpasswd.ts';
-import { noticesOf } from './ingress-events.ts';
 
 const PREFIX = 'nginx.ingress.kubernetes.io/';
 const named = (annotations: Record<string, string>) =>

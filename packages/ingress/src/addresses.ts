@@ -1,4 +1,4 @@
-import { EndpointSlice, hasCause, ignoring, isStatus, Node, Service } from '@kubelab/api';
+import { EndpointSlice, hasCause, ignoring, isStatus, Node, objectKey, Service } from '@kubelab/api';
 import { type InformerFactory, type KubeClient, watch, type Watched } from '@kubelab/client';
 import { type Clock, errorMessage, type Logger, type Random, type Timer } from '@kubelab/component-base';
 import type { Backends } from './backends.ts';
@@ -10,7 +10,6 @@ import {
   serviceFor,
   slicesFor,
 } from './core/address-service.ts';
-import { keyOf } from './core/compile.ts';
 import { isSame } from './core/is-same.ts';
 import type { IngressFlags } from './flags.ts';
 
@@ -65,8 +64,8 @@ export class Addresses {
   request(user: string, requests: readonly AddressRequest[]): void {
     const { flags, createInformers, signal } = this.#deps;
     if (flags['publish-status-address'].length > 0 || signal.aborted) return;
-    for (const old of this.#requests.get(user) ?? []) this.#released.set(keyOf(old), old);
-    for (const request of requests) this.#released.delete(keyOf(request));
+    for (const old of this.#requests.get(user) ?? []) this.#released.set(objectKey(old), old);
+    for (const request of requests) this.#released.delete(objectKey(request));
     this.#requests.set(user, requests);
     if (this.#all.length > 0) this.#nodes ??= watch(createInformers(), [Node], () => this.#writeSoon());
     else {
@@ -79,9 +78,9 @@ export class Addresses {
   of(request: AddressRequest): Assignment {
     const { flags, backends } = this.#deps;
     if (flags['publish-status-address'].length > 0) return { addresses: flags['publish-status-address'] };
-    const service = backends.sources.service(keyOf(request));
+    const service = backends.sources.service(objectKey(request));
     return service === undefined
-      ? { addresses: [], problem: this.#rejections.get(keyOf(request)) }
+      ? { addresses: [], problem: this.#rejections.get(objectKey(request)) }
       : assignmentOf(service);
   }
 
@@ -109,19 +108,19 @@ export class Addresses {
   async #delete(request: AddressRequest): Promise<void> {
     const { client } = this.#deps;
     const found = await client.get(Service, request.metadata).catch(ignoring('NotFound'));
-    if (found !== undefined && isManaged(found) && this.#released.has(keyOf(request)))
+    if (found !== undefined && isManaged(found) && this.#released.has(objectKey(request)))
       await client.delete(Service, request.metadata, { preconditions: { uid: found.metadata.uid } });
-    this.#released.delete(keyOf(request));
-    this.#rejections.delete(keyOf(request));
+    this.#released.delete(objectKey(request));
+    this.#rejections.delete(objectKey(request));
   }
 
   async #write(request: AddressRequest): Promise<void> {
     const { client, backends, flags } = this.#deps;
     if (!backends.isComplete || this.#nodes?.hasSynced() !== true) return;
     const wanted = serviceFor(request, flags['load-balancer']);
-    const service = backends.sources.service(keyOf(request));
+    const service = backends.sources.service(objectKey(request));
     if (service === undefined) return void (await client.create(Service, wanted));
-    this.#rejections.delete(keyOf(request));
+    this.#rejections.delete(objectKey(request));
     if (!isManaged(service) || service.metadata.deletionTimestamp !== undefined) return;
     const slices = slicesFor(request, service, this.#nodes.informers.of(Node).list());
     // The other fields belong to the user, who may want to set `loadBalancerIP` or `loadBalancerSourceRanges`.
@@ -129,7 +128,7 @@ export class Addresses {
     if (!isSame(service, own)) await client.patch(Service, request.metadata, own, { type: 'merge' });
     for (const slice of slices) {
       const found = backends.sources
-        .slices(keyOf(request))
+        .slices(objectKey(request))
         .find((one) => one.metadata.name === slice.metadata.name);
       if (found === undefined) await client.create(EndpointSlice, slice);
       else if (!isSame({ ...found, endpoints: found.endpoints ?? [] }, slice))
@@ -145,7 +144,7 @@ export class Addresses {
     // Another node was faster, or the namespace is being deleted.
     if (isStatus(error, 'AlreadyExists', 'Conflict', 'NotFound') || hasCause(error, 'NamespaceTerminating'))
       return;
-    const key = keyOf(request);
+    const key = objectKey(request);
     const problem = `Failed to create Service ${key}: ${errorMessage(error)}`;
     if (this.#rejections.get(key) === problem) return;
     log.warn('failed to write the Service for a Gateway or Ingress', {

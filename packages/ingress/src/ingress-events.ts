@@ -1,59 +1,15 @@
 import { createHash } from 'node:crypto';
-import { Event, type Ingress, isStatus, type KubeObject, type ResourceType } from '@kubelab/api';
+import { Event, isStatus, type KubeObject, type ResourceType } from '@kubelab/api';
+import type { Notice } from '@kubelab/api/ingress';
 import type { DeepReadonly } from '@kubelab/client';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';
-import { pathPattern, usesRegex } from './core/annotations.ts';
-import { unservableResource } from './core/compile.ts';
-import type { Conflict } from './core/conflicts.ts';
-import { unsupportedIn } from './core/unsupported.ts';
 import type { IngressDeps } from './deps.ts';
 
 type IngressEventsDeps = Pick<IngressDeps, 'client' | 'clock' | 'log'>;
 
-export interface Notice {
-  readonly reason: string;
-  readonly message: string;
-}
-
-const CONSEQUENCES = {
-  nothing: '',
-  paths: '. It may be intended to restrict access, so the paths of this Ingress answer 503',
-  hosts: '. It may be intended to restrict access, so all paths of its hosts answer 503',
-} as const;
-
 export function missingClassNotice(name: string, ownClass: string): Notice {
   const message = `There is no IngressClass "${name}". Install its controller, or set "ingressClassName: ${ownClass}"`;
   return { reason: 'MissingClass', message };
-}
-
-/** `kubelab why` reads the other Ingress's key from the start of the message. */
-export function conflictNotice({ winner, rule }: Conflict): Notice {
-  const message = `Ingress ${winner} already defines ${rule}, so this one gets none of those requests. Change or delete one of them`;
-  return { reason: 'RuleConflict', message };
-}
-
-/** Returns a notice for each unsupported setting of an Ingress. */
-export function noticesOf({ metadata, spec }: DeepReadonly<Ingress>): Notice[] {
-  const annotations = metadata.annotations ?? {};
-  const paths = (spec.rules ?? []).flatMap(({ http }) => http?.paths ?? []);
-  const backends = [spec.defaultBackend, ...paths.map(({ backend }) => backend)];
-  return [
-    ...unsupportedIn(annotations).map(({ name, problem, closes }) => ({
-      reason: 'UnsupportedAnnotation',
-      message: `${name} ${problem}${CONSEQUENCES[closes]}`,
-    })),
-    ...paths
-      .filter(({ path = '/' }) => usesRegex(annotations, path) && pathPattern(path, '') === undefined)
-      .map(({ path }) => ({
-        reason: 'UnsupportedPath',
-        message: `${path} is not a valid JavaScript regular expression and is ignored. If it is protected, its host answers 503`,
-      })),
-    ...backends.flatMap((backend) =>
-      backend?.resource === undefined
-        ? []
-        : [{ reason: 'UnsupportedBackend', message: unservableResource(backend.resource) }],
-    ),
-  ];
 }
 
 /** Only this many events are remembered, so that those of deleted objects do not accumulate. */

@@ -1,12 +1,12 @@
-import { IngressClass, isStatus, Pod } from '@kubelab/api';
+import { IngressClass, isStatus, objectKey, Pod } from '@kubelab/api';
 import { ADDON_YIELDED, isBuiltInClass, webPortsOf } from '@kubelab/api/addons';
+import { IS_DEFAULT_CLASS, type Notice } from '@kubelab/api/ingress';
 import { type DeepReadonly, type Watched, watch } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
-import { CONTROLLER, keyOf } from './core/compile.ts';
+import { CONTROLLER } from './core/compile.ts';
 import type { IngressDeps } from './deps.ts';
-import type { IngressEvents, Notice } from './ingress-events.ts';
+import type { IngressEvents } from './ingress-events.ts';
 
-const IS_DEFAULT = 'ingressclass.kubernetes.io/is-default-class';
 /** Marks a class that becomes the default again when the other controllers are removed. */
 const WAS_DEFAULT = 'kubelab.dev/was-default-class';
 const BY_PORT = 'web-port';
@@ -86,7 +86,7 @@ export class OtherControllers {
     const users = new Map<number, string>();
     for (const port of [80, 443]) {
       const [first] =
-        this.#pods?.informers.of(Pod).byIndex(BY_PORT, String(port)).map(keyOf).toSorted() ?? [];
+        this.#pods?.informers.of(Pod).byIndex(BY_PORT, String(port)).map(objectKey).toSorted() ?? [];
       if (first !== undefined) users.set(port, first);
     }
     if ([...users].join() === [...this.#users].join()) return;
@@ -100,12 +100,12 @@ export class OtherControllers {
     const { name, resourceVersion, annotations: had = {} } = own.metadata;
     const yields = this.#classNames !== '';
     const hasYielded = WAS_DEFAULT in had;
-    const mustYield = yields && !hasYielded && had[IS_DEFAULT] === 'true';
+    const mustYield = yields && !hasYielded && had[IS_DEFAULT_CLASS] === 'true';
     const mustRestore = !yields && hasYielded;
     if (!mustYield && !mustRestore) return;
 
     const message = `IngressClass ${this.#classNames} is installed, so ${name} is no longer the default class`;
-    const annotations = { [IS_DEFAULT]: String(!yields), [WAS_DEFAULT]: yields ? 'true' : null };
+    const annotations = { [IS_DEFAULT_CLASS]: String(!yields), [WAS_DEFAULT]: yields ? 'true' : null };
     this.#deps.client
       .patch(IngressClass, { name }, { metadata: { resourceVersion, annotations } }, { type: 'merge' })
       .then(

@@ -1,8 +1,9 @@
 /** Compiles the routes as the controller does, and predicts a request's route for `kubelab why --to`. */
-import type { Ingress, IngressClass } from '@kubelab/api';
+import { type Ingress, type IngressClass, objectKey } from '@kubelab/api';
 import type { PredictRoute, RoutePrediction, RouteQuestion } from '@kubelab/api/route-prediction';
+import { isOurs } from '@kubelab/api/ingress';
 import { INGRESS_ADDRESS } from './core/address-service.ts';
-import { compileRoutes, CONTROLLER, isOurs, keyOf, wildcardOf } from './core/compile.ts';
+import { compileRoutes, CONTROLLER, wildcardOf } from './core/compile.ts';
 import { chooseRoute, matchesPath } from './core/match.ts';
 import {
   describeRoute,
@@ -41,7 +42,7 @@ async function predictIngresses(question: RouteQuestion, classes: IngressClass[]
   if (route === undefined) {
     const foreign = rules.find(({ ingress }) => !isOurs(ingress, classes))?.ingress;
     const notes =
-      foreign === undefined ? [] : [`Ingress ${keyOf(foreign)} has a class that kubelab does not serve.`];
+      foreign === undefined ? [] : [`Ingress ${objectKey(foreign)} has a class that kubelab does not serve.`];
     const missing = noRoute(
       facts,
       [...hosts.flatMap((host) => table.hosts.get(host) ?? []), ...table.anyHost],
@@ -72,7 +73,7 @@ async function predictIngresses(question: RouteQuestion, classes: IngressClass[]
   if (meant === undefined || exists || answer.backends?.every((one) => one === route.upstream) !== true)
     return answer;
   const [rule, another] = rules.filter(
-    ({ ingress, path }) => keyOf(ingress) === route.ingress && path === route.path.path,
+    ({ ingress, path }) => objectKey(ingress) === route.ingress && path === route.path.path,
   );
   return failure(
     `${ruleText(route)} names port ${wanted} of Service ${key}, but that is the port of its pods. The response is 503.`,

@@ -1,14 +1,22 @@
-import { Ingress, IngressClass } from '@kubelab/api';
+import { Ingress, IngressClass, objectKey } from '@kubelab/api';
+import {
+  byAge,
+  classesServing,
+  classNameOf,
+  conflictNotice,
+  conflictsAmong,
+  isOurs,
+  noticesOf,
+} from '@kubelab/api/ingress';
 import type { DeepReadonly, Informer, InformerFactory } from '@kubelab/client';
 import { contain, errorMessage, type Timer } from '@kubelab/component-base';
 import { type Assignment, INGRESS_ADDRESS, isIpAddress } from './core/address-service.ts';
 import { customHeadersFrom } from './core/annotations.ts';
-import { classAddressOf, compileRoutes, isOurs, keyOf, missingClassOf } from './core/compile.ts';
-import { conflictsAmong } from './core/conflicts.ts';
+import { classAddressOf, compileRoutes } from './core/compile.ts';
 import { isSame } from './core/is-same.ts';
 import type { RouteTable } from './core/routes.ts';
 import type { IngressDeps } from './deps.ts';
-import { conflictNotice, IngressEvents, missingClassNotice, noticesOf } from './ingress-events.ts';
+import { IngressEvents, missingClassNotice } from './ingress-events.ts';
 import { OtherControllers } from './other-controllers.ts';
 
 /** The maximum random delay before a status write. The controller runs on every node, and the delay usually lets just one of them write. */
@@ -73,11 +81,7 @@ export class RoutesWatcher {
     this.#table = undefined;
     const classes = this.#classes.list();
     const ours = this.#ingresses.list().filter((ingress) => isOurs(ingress, classes));
-    this.#deps.certificates.followIngresses(
-      ours.toSorted((a, b) =>
-        (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''),
-      ),
-    );
+    this.#deps.certificates.followIngresses(ours.toSorted(byAge));
     this.#deps.backends.need('ingresses', ours.length > 0);
     this.#deps.backends.needConfigMaps(
       'ingresses',
@@ -89,9 +93,9 @@ export class RoutesWatcher {
     for (const conflict of conflictsAmong(ours))
       this.#events.tell(Ingress, conflict.ingress, [conflictNotice(conflict)]);
     for (const ingress of this.#ingresses.list()) {
-      const missing = missingClassOf(ingress, classes);
-      if (missing !== undefined && !isOurs(ingress, classes))
-        this.#events.tell(Ingress, ingress, [missingClassNotice(missing, this.#deps.flags['ingress-class'])]);
+      const name = classNameOf(ingress);
+      if (name !== undefined && classesServing(ingress, classes).length === 0)
+        this.#events.tell(Ingress, ingress, [missingClassNotice(name, this.#deps.flags['ingress-class'])]);
     }
     this.#ours = ours;
     this.#onIngresses(ours.length > 0);
@@ -123,7 +127,7 @@ export class RoutesWatcher {
     client
       .patch(Ingress, ingress.metadata, patch, { type: 'merge', subresource: 'status' })
       .catch((error: unknown) =>
-        log.warn('failed to write status', { ingress: keyOf(ingress), err: errorMessage(error) }),
+        log.warn('failed to write status', { ingress: objectKey(ingress), err: errorMessage(error) }),
       );
   }
 }

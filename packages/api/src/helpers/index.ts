@@ -1,3 +1,4 @@
+export * from './attachments.ts';
 export * from './conditions.ts';
 export * from './cron-schedule.ts';
 export type * from './deep-readonly.ts';

@@ -1,5 +1,4 @@
 /** Finds the PersistentVolume for a claim. Used by the volume binder, and by the scheduler for a particular node. */
-import { createHash } from 'node:crypto';
 import type {
   ObjectReference,
   PersistentVolume,
@@ -8,7 +7,7 @@ import type {
   Volume,
 } from '../generated/types.ts';
 import { bytesOf } from '../quantity.ts';
-import { labelSelectorMatcher } from '../selectors/index.ts';
+import { labelSelectorMatcher } from '../selectors/labels.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
 import { storageClassOf } from './storage-class.ts';
 
@@ -23,19 +22,6 @@ export const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 /** The provisioner of classes whose volumes are created manually by an administrator. */
 export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
-
-/**
- * Returns the name of a VolumeAttachment. The attach-detach controller, the CSI driver and the kubelet each compute this name to find the
- * same object.
- */
-export function attachmentName(driver: string, volumeHandle: string, node: string): string {
-  return `csi-${createHash('sha256').update(`${volumeHandle}${driver}${node}`).digest('hex')}`;
-}
-
-/** Returns the name under which a CSI volume appears in a Node's `volumesInUse` and `volumesAttached`. */
-export function attachedVolumeName(driver: string, volumeHandle: string): string {
-  return `kubernetes.io/csi/${driver}^${volumeHandle}`;
-}
 
 /**
  * Returns the name of the PersistentVolumeClaim that a pod's volume references, or of the claim that is created for an ephemeral volume.

@@ -1,9 +1,10 @@
 /** Describes the ports of Gateways and Ingresses, and how to request the host names that they serve. Pure. */
 import type { Ingress } from '@kubelab/api';
+import { selectsListener } from '@kubelab/api/gateway-rules';
 import type { DeepReadonly } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
 import { shellQuote } from '@kubelab/component-base/shell-quote';
-import { type Gateway, refersTo, type Route, selects, sharedHosts } from '@kubelab/inspect/why';
+import { type Gateway, refersTo, type Route, sharedHosts } from '@kubelab/inspect/why';
 
 /** A listener of a Gateway, or the HTTP or HTTPS port of an Ingress. */
 export interface EntryPoint {
@@ -22,7 +23,7 @@ export function gatewayEntryPoints(gateway: Gateway, routes: readonly Route[]): 
     const { name, port, protocol } = listener;
     const hosts = routes
       .filter((route) =>
-        route.spec.parentRefs?.some((one) => refersTo(route, one, gateway) && selects(one, listener)),
+        route.spec.parentRefs?.some((one) => refersTo(route, one, gateway) && selectsListener(one, listener)),
       )
       .flatMap((route) => sharedHosts(route, listener));
     return { name, port, protocol, hosts };

@@ -4,15 +4,7 @@
  *
  * In Kubernetes: `podToEndpoint` and `getEndpointPorts` in staging/src/k8s.io/endpointslice/utils.go.
  */
-import {
-  isPodReady,
-  isPodTerminal,
-  isSidecar,
-  isTerminating,
-  type Pod,
-  type Service,
-  type ServicePort,
-} from '@kubelab/api';
+import { isPodReady, isPodTerminal, targetPortOn, isTerminating, type Pod, type Service } from '@kubelab/api';
 import { formatIp, type IpFamily, ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
 import type { Cached } from './objects.ts';
 import type { CachedPod } from './pods.ts';
@@ -83,25 +75,13 @@ export function endpointConditions(pod: CachedPod, service: CachedService): Endp
  */
 export function resolvePorts(service: CachedService, pod: CachedPod): ResolvedPort[] {
   return (service.spec.ports ?? []).flatMap((port) => {
-    const number = targetPort(port, pod);
+    const number = targetPortOn(port, pod);
     if (number === undefined) return [];
 
     const protocol = port.protocol ?? 'TCP';
     const appProtocol = port.appProtocol === undefined ? {} : { appProtocol: port.appProtocol };
     return [{ name: port.name ?? '', protocol, port: number, ...appProtocol }];
   });
-}
-
-/** Returns the port number on the pod. `targetPort` is either that number or the name of a container port. */
-function targetPort(port: Cached<ServicePort>, pod: CachedPod): number | undefined {
-  const target = port.targetPort ?? port.port;
-  if (typeof target === 'number') return target === 0 ? port.port : target;
-
-  const containers = [...pod.spec.containers, ...(pod.spec.initContainers ?? []).filter(isSidecar)];
-  return containers
-    .flatMap((container) => container.ports ?? [])
-    .find(({ name, protocol }) => name === target && (protocol ?? 'TCP') === (port.protocol ?? 'TCP'))
-    ?.containerPort;
 }
 
 /**

@@ -1,10 +1,9 @@
 import type { Secret } from '@kubelab/api';
+import { type Annotations, unsupportedIn, value, wholeNumber } from '@kubelab/api/ingress';
 import type { DeepReadonly } from '@kubelab/client';
 import { splitList } from '@kubelab/component-base/ip';
-import { type Annotations, value, wholeNumber } from './annotations.ts';
 import { readHtpasswd } from './htpasswd.ts';
 import type { Access, BasicAuthentication, Rate } from './routes.ts';
-import { unsupportedIn } from './unsupported.ts';
 
 const BURST = 5;
 

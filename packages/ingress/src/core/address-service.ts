@@ -9,13 +9,13 @@ import {
   newControllerRef,
   type NewObject,
   type Node,
+  objectKey,
   type OwnerReference,
   Service,
   SERVICE_NAME_LABEL,
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
-import { keyOf } from './compile.ts';
 
 const MANAGED_BY = 'app.kubernetes.io/managed-by';
 const MANAGER = 'kubelab-ingress';
@@ -113,12 +113,18 @@ function endpointOf({ metadata, status }: DeepReadonly<Node>, family: string): E
 export function assignmentOf(service: DeepReadonly<Service>): Assignment {
   const { spec, status } = service;
   if (!isManaged(service))
-    return { addresses: [], problem: `Another Service has the name ${keyOf(service)}. Delete that Service` };
+    return {
+      addresses: [],
+      problem: `Another Service has the name ${objectKey(service)}. Delete that Service`,
+    };
   if (spec.type !== 'LoadBalancer') return { addresses: spec.clusterIPs ?? [] };
   const addresses = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []);
   const failed = status?.conditions?.find((condition) => condition.status === 'False');
   if (addresses.length > 0 || failed === undefined) return { addresses };
-  return { addresses, problem: `Service ${keyOf(service)} has no load balancer address: ${failed.message}` };
+  return {
+    addresses,
+    problem: `Service ${objectKey(service)} has no load balancer address: ${failed.message}`,
+  };
 }
 
 export function isIpAddress(address: string): boolean {

@@ -1,11 +1,6 @@
-import { attempt } from '@kubelab/component-base';
+import { type Annotations, flag, pathPattern, value, wholeNumber } from '@kubelab/api/ingress';
 import { splitList } from '@kubelab/component-base/ip';
 import type { BackendProtocol, Canary, Cors, RouteOptions } from './routes.ts';
-
-/** Annotations of ingress-nginx, which most existing manifests use. */
-export const PREFIX = 'nginx.ingress.kubernetes.io/';
-
-export type Annotations = Readonly<Record<string, string | undefined>>;
 
 const READ_TIMEOUT_S = 60;
 const MEBI = 1024 * 1024;
@@ -15,29 +10,6 @@ const PROTOCOLS: Readonly<Record<string, BackendProtocol>> = {
   GRPC: 'grpc',
   GRPCS: 'grpcs',
 };
-
-export function value(annotations: Annotations, name: string): string | undefined {
-  const text = annotations[`${PREFIX}${name}`]?.trim();
-  return text === '' ? undefined : text;
-}
-
-/** Parses a boolean annotation. Returns undefined if the value is not a valid boolean. */
-function flag(annotations: Annotations, name: string): boolean | undefined {
-  const text = value(annotations, name) ?? '';
-  return /^(1|t|true)$/i.test(text) ? true : /^(0|f|false)$/i.test(text) ? false : undefined;
-}
-
-export function isCanary(annotations: Annotations): boolean {
-  return flag(annotations, 'canary') === true;
-}
-
-/**
- * Reports whether the annotations enable regular expressions, through `use-regex` or a `rewrite-target` that differs from `path`. As in
- * ingress-nginx, this affects all paths of the host.
- */
-export function usesRegex(annotations: Annotations, path: string): boolean {
-  return flag(annotations, 'use-regex') === true || (value(annotations, 'rewrite-target') ?? path) !== path;
-}
 
 export function routeOptions(annotations: Annotations, hasTls: boolean): RouteOptions {
   const permanent = value(annotations, 'permanent-redirect');
@@ -94,15 +66,6 @@ export function canaryRule(annotations: Annotations): Omit<Canary, 'upstream'> {
     weight: wholeNumber(value(annotations, 'canary-weight')) ?? 0,
     weightTotal: wholeNumber(value(annotations, 'canary-weight-total')) ?? 100,
   };
-}
-
-/** Compiles a path's regular expression. Returns undefined if it is invalid, in which case the rule matches nothing. */
-export function pathPattern(text: string, flags: string): RegExp | undefined {
-  return attempt(() => new RegExp(text, flags));
-}
-
-export function wholeNumber(text: string | undefined): number | undefined {
-  return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : undefined;
 }
 
 /** Parses `8m`, `512k`, `1g` or bytes. 0 means no limit. */

@@ -1,30 +1,24 @@
-import type { ConfigMap, Ingress, IngressClass, KubeObject, Secret } from '@kubelab/api';
-import { BUILT_IN_ADDRESS, isBuiltInClass } from '@kubelab/api/addons';
+import { type ConfigMap, type Ingress, type IngressClass, objectKey, type Secret } from '@kubelab/api';
+import { BUILT_IN_ADDRESS } from '@kubelab/api/addons';
+import {
+  byAge,
+  classNameOf,
+  hostSettings,
+  isCanary,
+  isNginx,
+  isOurs,
+  pathPattern,
+  unservableResource,
+  value,
+} from '@kubelab/api/ingress';
 import type { DeepReadonly } from '@kubelab/client';
 import { accessOf, CLOSED } from './access.ts';
-import {
-  canaryRule,
-  corsOf,
-  customHeadersFrom,
-  isCanary,
-  pathPattern,
-  routeOptions,
-  usesRegex,
-  value,
-} from './annotations.ts';
+import { canaryRule, corsOf, customHeadersFrom, routeOptions } from './annotations.ts';
 import type { Canary, PathMatch, Route, RouteOptions, RouteTable, Upstream } from './routes.ts';
 import { type ServiceSources, targetsOf } from './services.ts';
-import { unsupportedIn } from './unsupported.ts';
 
 /** The `spec.controller` value of the IngressClasses that this controller serves. */
 export const CONTROLLER = 'kubelab.io/ingress';
-const CLASS_ANNOTATION = 'kubernetes.io/ingress.class';
-/**
- * The ingress class name that most tutorials use. This controller handles Ingresses of this class as long as no IngressClass with this name
- * exists.
- */
-const BORROWED_CLASS = 'nginx';
-const DEFAULT_CLASS_ANNOTATION = 'ingressclass.kubernetes.io/is-default-class';
 
 export interface RouteSources extends ServiceSources {
   readonly ingresses: readonly DeepReadonly<Ingress>[];
@@ -50,7 +44,7 @@ export function compileRoutes(sources: RouteSources): RouteTable {
   for (const ingress of ours) {
     const annotations = ingress.metadata.annotations ?? {};
     if (isCanary(annotations)) continue;
-    const id = keyOf(ingress);
+    const id = objectKey(ingress);
     const namespace = ingress.metadata.namespace ?? '';
     const shared = sharedOptions(ingress, sources);
     const optionsFor = (hasTls: boolean, { resource }: Backend) => ({
@@ -69,7 +63,7 @@ export function compileRoutes(sources: RouteSources): RouteTable {
     const tlsHosts = new Set((ingress.spec.tls ?? []).flatMap(({ hosts: names }) => names ?? []));
     for (const { host = '', http } of ingress.spec.rules ?? []) {
       for (const { path = '/', pathType, backend } of http?.paths ?? []) {
-        const match = pathMatch(path, pathType, regexHosts.has(host), classOf(ingress) === BORROWED_CLASS);
+        const match = pathMatch(path, pathType, regexHosts.has(host), isNginx(ingress));
         if (match === undefined) {
           // The path is invalid. If it has access control, block all requests for its host. Otherwise requests for this path would match a
           // shorter path, which may be unprotected.
@@ -106,60 +100,12 @@ export function compileRoutes(sources: RouteSources): RouteTable {
   return { hosts, anyHost, fallback };
 }
 
-/**
- * Collects the host-wide settings. When one Ingress enables such a setting, it also affects the paths that other Ingresses define on that
- * host.
- */
-export function hostSettings(ingresses: readonly DeepReadonly<Ingress>[]) {
-  const regexHosts = new Set<string>();
-  const closedHosts = new Set<string>();
-  for (const { metadata, spec } of ingresses) {
-    const annotations = metadata.annotations ?? {};
-    if (isCanary(annotations)) continue;
-    const isClosing = unsupportedIn(annotations).some(({ closes }) => closes === 'hosts');
-    for (const { host = '', http } of spec.rules ?? []) {
-      if (isClosing) closedHosts.add(host);
-      if (http?.paths.some(({ path = '/' }) => usesRegex(annotations, path))) regexHosts.add(host);
-    }
-  }
-  return { regexHosts, closedHosts };
-}
-
-/** Returns the Ingress's class name if no such IngressClass exists, and undefined otherwise. */
-export function missingClassOf(
-  ingress: DeepReadonly<Ingress>,
-  classes: readonly DeepReadonly<IngressClass>[],
-): string | undefined {
-  const name = classOf(ingress);
-  return classes.some(({ metadata }) => metadata.name === name) ? undefined : name;
-}
-
-function classOf({ metadata, spec }: DeepReadonly<Ingress>): string | undefined {
-  return spec.ingressClassName ?? metadata.annotations?.[CLASS_ANNOTATION];
-}
-
-/**
- * Reports whether this controller serves the Ingress, based on `ingressClassName` or the legacy annotation. An Ingress with neither is
- * served if the default IngressClass belongs to this controller.
- */
-export function isOurs(
-  ingress: DeepReadonly<Ingress>,
-  classes: readonly DeepReadonly<IngressClass>[],
-): boolean {
-  const own = classes.filter(isBuiltInClass);
-  if (missingClassOf(ingress, classes) === BORROWED_CLASS) return own.length > 0;
-  const name = classOf(ingress);
-  return name === undefined
-    ? own.some(({ metadata }) => metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === 'true')
-    : own.some(({ metadata }) => metadata.name === name);
-}
-
 /** Returns the address in an annotation of the Ingress's class. minikube's add-on sets this annotation. */
 export function classAddressOf(
   ingress: DeepReadonly<Ingress>,
   classes: readonly DeepReadonly<IngressClass>[],
 ): string | undefined {
-  const found = classes.find(({ metadata }) => metadata.name === classOf(ingress));
+  const found = classes.find(({ metadata }) => metadata.name === classNameOf(ingress));
   return found?.metadata.annotations?.[BUILT_IN_ADDRESS] || undefined;
 }
 
@@ -199,11 +145,6 @@ function sharedOptions(
     cors: corsOf(annotations),
     responseHeaders: headers?.data,
   };
-}
-
-/** The error message for a path whose backend is not a Service. */
-export function unservableResource({ kind, name }: NonNullable<Backend['resource']>): string {
-  return `The backend is the ${kind} "${name}", but only Service backends are supported`;
 }
 
 /** Returns the upstream for the Service's first port, which is the port that ingress-nginx uses for a default backend. */
@@ -253,20 +194,4 @@ export function wildcardOf(host: string): string {
 
 function placeKey(host: string, path: string): string {
   return `${host.toLowerCase()} ${path}`;
-}
-
-export function keyOf({
-  metadata,
-}: {
-  readonly metadata: Pick<KubeObject['metadata'], 'namespace' | 'name'>;
-}): string {
-  return `${metadata.namespace ?? ''}/${metadata.name}`;
-}
-
-/** Sorts older objects first, because they win conflicts. */
-export function byAge(a: DeepReadonly<KubeObject>, b: DeepReadonly<KubeObject>): number {
-  return (
-    (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? '') ||
-    keyOf(a).localeCompare(keyOf(b))
-  );
 }

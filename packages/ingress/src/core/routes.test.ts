@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import type { EndpointSlice, Ingress, IngressClass, Service } from '@kubelab/api';
+import { classesServing, conflictsAmong, isOurs, noticesOf } from '@kubelab/api/ingress';
 import fc from 'fast-check';
-import { noticesOf } from '../ingress-events.ts';
-import { CONTROLLER, compileRoutes, isOurs, missingClassOf } from './compile.ts';
-import { conflictsAmong } from './conflicts.ts';
+import { CONTROLLER, compileRoutes } from './compile.ts';
 import { chooseRoute, chooseUpstream, type RequestFacts, rewritePath } from './match.ts';
 import { targetsOf } from './services.ts';
 
@@ -203,8 +202,8 @@ test('Ingresses of class "nginx" are served unless another controller has an Ing
   assert.equal(isOurs(of('nginx'), [...classes, real]), false);
   assert.equal(isOurs(of('traefik'), classes), false);
   assert.deepEqual(
-    [missingClassOf(of('traefik'), classes), missingClassOf(of('other'), classes)],
-    ['traefik', undefined],
+    [classesServing(of('traefik'), classes), classesServing(of('other'), classes)],
+    [[], [classes[1]]],
   );
 });
 

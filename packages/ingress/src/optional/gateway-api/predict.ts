@@ -1,7 +1,7 @@
 /** Compiles the Gateways as the controller does, and predicts a request's route for `kubelab why --to`. */
-import type { ConfigMap, Namespace, Secret } from '@kubelab/api';
+import { type ConfigMap, type Namespace, objectKey, type Secret } from '@kubelab/api';
 import type { RoutePrediction, RouteQuestion } from '@kubelab/api/route-prediction';
-import { keyOf } from '../../core/compile.ts';
+import { hostMatches } from '@kubelab/api/gateway-rules';
 import {
   describeRoute,
   factsOfUrl,
@@ -12,7 +12,6 @@ import {
   wrongScheme,
 } from '../../core/prediction.ts';
 import { compileGateways } from './core/compile.ts';
-import { hostMatches } from './core/hostnames.ts';
 import { candidatesFor, chooseGatewayRoute, isExclusive, routesFor, streamBackends } from './core/match.ts';
 import { portKey } from './core/node-ports.ts';
 import type { GatewaySources } from './core/sources.ts';
@@ -49,12 +48,12 @@ export async function predictGateways(
   const notes = sources.routes
     .filter(({ spec }) => spec.hostnames?.some((host) => hostMatches(host, facts.host)) !== false)
     .flatMap((route) =>
-      (plan.routeStatus.get(`HTTPRoute/${keyOf(route)}`) ?? [])
+      (plan.routeStatus.get(`HTTPRoute/${objectKey(route)}`) ?? [])
         .flatMap(({ conditions }) => conditions.filter(({ status }) => status === 'False'))
         .map(({ type, message }) => ({
-          key: keyOf(route),
+          key: objectKey(route),
           type,
-          text: `HTTPRoute ${keyOf(route)}: ${message}.`,
+          text: `HTTPRoute ${objectKey(route)}: ${message}.`,
         })),
     );
   const route = chooseGatewayRoute(served.listeners, facts);

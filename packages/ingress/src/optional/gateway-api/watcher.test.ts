@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CustomResourceDefinition, type ResourceType } from '@kubelab/api';
+import { GATEWAY_CONTROLLER } from '@kubelab/api/gateway-rules';
 import { createInformerFactory } from '@kubelab/client';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { seededRandom, silentLogger as log } from '@kubelab/component-base';
@@ -8,7 +9,6 @@ import { FakeClock } from '@kubelab/component-base/testing';
 import { Addresses } from '../../addresses.ts';
 import { Backends } from '../../backends.ts';
 import { Certificates } from '../../certificates.ts';
-import { GATEWAY_CONTROLLER } from './core/sources.ts';
 import { Gateway, GatewayClass, GROUP } from './core/types.ts';
 import { GatewayWatcher } from './watcher.ts';
 

@@ -1,13 +1,13 @@
-import { isStatus, type KubeObject, Namespace, type ResourceType } from '@kubelab/api';
+import { isStatus, type KubeObject, Namespace, objectKey, type ResourceType } from '@kubelab/api';
+import { GATEWAY_CONTROLLER } from '@kubelab/api/gateway-rules';
 import { type DeepReadonly, type InformerFactory, watch, type Watched } from '@kubelab/client';
 import { errorMessage, rfc3339, type Timer } from '@kubelab/component-base';
-import { keyOf } from '../../core/compile.ts';
 import { isSame } from '../../core/is-same.ts';
 import type { IngressDeps } from '../../deps.ts';
 import { IngressEvents } from '../../ingress-events.ts';
 import { compileGateways, type GatewayPlan } from './core/compile.ts';
 import { conflictsOn } from './core/node-ports.ts';
-import { GATEWAY_CONTROLLER, isOurClass, ourGateways } from './core/sources.ts';
+import { isOurClass, ourGateways } from './core/sources.ts';
 import { followDefinition, OptionalKind } from './optional-kind.ts';
 import { classStatus, keepTimes } from './core/status.ts';
 import {
@@ -214,13 +214,13 @@ export class GatewayWatcher {
       for (const gateway of keys.flatMap((key) => gateways.of(Gateway).get(key) ?? []))
         this.#events.tell(Gateway, gateway, [{ reason: 'SharedPortConflict', message }]);
     for (const gateway of gateways.of(Gateway).list()) {
-      const status = plan.gatewayStatus.get(keyOf(gateway));
+      const status = plan.gatewayStatus.get(objectKey(gateway));
       if (status !== undefined) await this.#write(Gateway, gateway, status);
     }
     await this.#writeRoutes(HttpRoute, routes.informers.of(HttpRoute).list(), plan);
     const { grpc, streams, policies, listenerSets } = this.#kinds;
     for (const set of listenerSets.list()) {
-      const status = plan.listenerSetStatus.get(keyOf(set));
+      const status = plan.listenerSetStatus.get(objectKey(set));
       if (status !== undefined && listenerSets.type !== undefined)
         await this.#write(listenerSets.type, set, status);
     }
@@ -228,7 +228,7 @@ export class GatewayWatcher {
       if (kind.type !== undefined) await this.#writeRoutes(kind.type, kind.list(), plan);
     if (policies.type === undefined) return;
     for (const policy of policies.list()) {
-      const ancestors = withOurs(policy.status?.ancestors, plan.policyStatus.get(keyOf(policy)));
+      const ancestors = withOurs(policy.status?.ancestors, plan.policyStatus.get(objectKey(policy)));
       if (ancestors !== undefined) await this.#write(policies.type, policy, { ancestors });
     }
   }
@@ -239,7 +239,10 @@ export class GatewayWatcher {
     plan: GatewayPlan,
   ): Promise<void> {
     for (const route of routes) {
-      const parents = withOurs(route.status?.parents, plan.routeStatus.get(`${type.kind}/${keyOf(route)}`));
+      const parents = withOurs(
+        route.status?.parents,
+        plan.routeStatus.get(`${type.kind}/${objectKey(route)}`),
+      );
       if (parents !== undefined) await this.#write(type, route, { parents });
     }
   }
@@ -261,7 +264,11 @@ export class GatewayWatcher {
     } catch (error) {
       // Another node has written the status, or the object has changed. The next watch event for the object triggers a retry.
       if (isStatus(error, 'Conflict') || isStatus(error, 'NotFound')) return;
-      log.warn('failed to write status', { kind: type.kind, name: keyOf(object), err: errorMessage(error) });
+      log.warn('failed to write status', {
+        kind: type.kind,
+        name: objectKey(object),
+        err: errorMessage(error),
+      });
     }
   }
 }

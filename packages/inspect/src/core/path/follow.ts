@@ -1,6 +1,6 @@
 /** Predicts the path of a request, for `kubelab why --to` and the dashboard. It only reads, and sends nothing to an application. */
 import type { IngressClass, Pod } from '@kubelab/api';
-import { webPortsOf } from '@kubelab/api/addons';
+import { isBuiltInClass, webPortsOf } from '@kubelab/api/addons';
 import { isNodeReady } from '@kubelab/api/conditions';
 import { isMemberPod, isPodReady, isPodTerminal } from '@kubelab/api/pods';
 import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
@@ -12,7 +12,6 @@ import type { Change } from '../why/changes.ts';
 import { sanitizedSteps, stepLines } from '../why/explain.ts';
 import { nameOf } from '../why/facts.ts';
 import { remembering } from '../why/gather.ts';
-import { isOwnClass } from '../why/ingress.ts';
 import { INGRESS_CLASSES, PODS, pathOf, type Read } from '../why/kinds.ts';
 import { ipsOf, keyOf, type PathOptions, readCluster, type Trip, urlWith } from './cluster.ts';
 import { connect } from './connect.ts';
@@ -160,7 +159,7 @@ async function toAddresses(
  */
 async function nodesWithReleasedPort(trip: Trip, port: number): Promise<string[] | undefined> {
   const users = trip.running.filter((pod) => webPortsOf(pod).includes(port));
-  if (users.length === 0 || (await trip.list<IngressClass>(INGRESS_CLASSES)).every(isOwnClass))
+  if (users.length === 0 || (await trip.list<IngressClass>(INGRESS_CLASSES)).every(isBuiltInClass))
     return undefined;
   const ready = users.filter(isPodReady);
   const names = (ready.length > 0 ? ready : users).flatMap(({ spec }) => spec.nodeName ?? []);

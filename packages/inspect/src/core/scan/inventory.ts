@@ -4,13 +4,14 @@ import { isNodeReady } from '@kubelab/api/conditions';
 import type { DiscoveredResource } from '@kubelab/api/discovery';
 import { controllerOf } from '@kubelab/api/owners';
 import { isPodReady, isTerminating } from '@kubelab/api/pods';
+import { claimNamesOf } from '@kubelab/api/volume-match';
 import { hasRules } from '../why/all-rules.ts';
 import { isBuiltIn } from '../why/dependents.ts';
 import { EVICTION_REASONS } from '../why/eviction.ts';
 import { type AnyObject, nameOf, newestFirst, type Subject, timeOf } from '../why/facts.ts';
 import { EVENTS, isKind, NODES, PODS, SERVICES } from '../why/kinds.ts';
 import { hasBadStatus } from '../why/other.ts';
-import { claimsOf, isFlapping, RECENT_MS, statusesOf } from '../why/pods.ts';
+import { isFlapping, RECENT_MS, statusesOf } from '../why/pods.ts';
 import { whyThrottled } from '../why/program.ts';
 import { type Lookup, subjectOf } from '../why/rules.ts';
 
@@ -72,7 +73,7 @@ export async function groupsOf(
     ]);
     return JSON.stringify([
       (controllerOf(pod)?.kind === 'Node' ? undefined : controllerOf(pod)?.uid) ?? pod.metadata.uid,
-      [pod.status?.phase, pod.status?.reason, isTerminating(pod), isPodReady(pod) || claimsOf(pod)],
+      [pod.status?.phase, pod.status?.reason, isTerminating(pod), isPodReady(pod) || claimNamesOf(pod)],
       ready.has(nodeName) || nodeName,
       isPodReady(pod) && isWarned(subject),
       await Promise.all(containers),

@@ -2,6 +2,7 @@
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
 import { controllerOf } from '@kubelab/api/owners';
 import { isPodTerminal, isTerminating } from '@kubelab/api/pods';
+import { claimNamesOf } from '@kubelab/api/volume-match';
 import { advise, change, type Steps } from './changes.ts';
 import { dependentsOf } from './dependents.ts';
 import {
@@ -24,7 +25,7 @@ import {
   waitThen,
 } from './facts.ts';
 import { CLAIMS, isKind, PODS, VOLUMES } from './kinds.ts';
-import { claimsOf, lossWarning } from './pods.ts';
+import { lossWarning } from './pods.ts';
 import type { Known, Lookup, Rules } from './rules.ts';
 
 const CLAIM_PROTECTION = 'kubernetes.io/pvc-protection';
@@ -102,7 +103,7 @@ async function gatherBlockers(object: AnyObject, look: Lookup) {
     : finalizers.includes(CLAIM_PROTECTION) && object.metadata;
   if (!claim) return {};
   const pods = (await look.in(claim.namespace).list<Pod>(PODS)).filter(
-    (pod) => pod.spec.nodeName !== undefined && claimsOf(pod).includes(claim.name ?? ''),
+    (pod) => pod.spec.nodeName !== undefined && claimNamesOf(pod).includes(claim.name ?? ''),
   );
   if (claim !== object.metadata) return { users: pods };
   const users = pods.filter((pod) => !isTerminating(pod));

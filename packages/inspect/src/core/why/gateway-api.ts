@@ -3,6 +3,7 @@
  * controller.
  */
 import type { LabelSelector } from '@kubelab/api';
+import { intersect } from '@kubelab/api/gateway-rules';
 import type { Condition } from '../objects.ts';
 import type { AnyObject } from './facts.ts';
 import { isKind, type Kind } from './kinds.ts';
@@ -98,19 +99,9 @@ export function refersTo(route: Route, reference: Reference, { metadata }: Gatew
   return isKind(parent, GATEWAYS) && parent.name === metadata.name && parent.namespace === metadata.namespace;
 }
 
-/** Whether a `parentRef` selects this listener of its parent. */
-export function selects({ sectionName, port }: Reference, listener: Listener): boolean {
-  return (sectionName ?? listener.name) === listener.name && (port ?? listener.port) === listener.port;
-}
-
 /** Returns the host names that both the route and the listener accept. An empty name stands for all hosts. */
 export function sharedHosts({ spec: { hostnames = [] } }: Route, { hostname = '' }: Listener): string[] {
-  const covers = (pattern: string, host: string) =>
-    pattern === '' || pattern === host || (pattern.startsWith('*.') && host.endsWith(pattern.slice(1)));
-  if (hostnames.length === 0) return [hostname];
-  return hostnames.flatMap((host) =>
-    covers(hostname, host) ? host : covers(host, hostname) ? hostname : [],
-  );
+  return hostnames.length === 0 ? [hostname] : hostnames.flatMap((host) => intersect(hostname, host) ?? []);
 }
 
 /** Whether a controller has written these conditions for the object's current spec. */

@@ -440,19 +440,51 @@ test('WHY-1 kubelab why does not report an object as healthy if it could not che
 });
 
 test('a conflict between two Ingresses is reported only while the older one exists', async () => {
-  const conflict = make(EVENTS, 'e', {
-    involvedObject: { kind: 'Ingress', name: 'web', namespace: 'n', uid: 'Ingress-web' },
-    type: 'Warning',
-    reason: 'RuleConflict',
-    message: 'Ingress other/first already defines a default backend',
+  const first = (age: number) => ({
+    ...ingress[0],
+    ...make(INGRESSES, 'first', {}, { namespace: 'other', creationTimestamp: ago(age) }),
   });
-  const first = (age: number) =>
-    make(INGRESSES, 'first', {}, { namespace: 'other', creationTimestamp: ago(age) });
-  const objects = [...ingress, service(), slice, pod, node, conflict] as const;
+  const objects = [...ingress, service(), slice, pod, node] as const;
 
   assert.match(await ask([...objects, first(60)]), /^warning: .*Ingress other\/first already defines/s);
   assert.equal(await outcomeOf([...objects, first(0)]), 'healthy');
   assert.equal(await outcomeOf(objects), 'healthy');
+});
+
+suite('an Ingress of the class nginx', () => {
+  const [, ...rest] = [...ingress, service(), slice, pod, node];
+  const nginx = (annotations: Record<string, string> = {}, number = 80) => {
+    const defaultBackend = { service: { name: 'web', port: { number } } };
+    const named = Object.entries(annotations).map(([name, text]) => [
+      `nginx.ingress.kubernetes.io/${name}`,
+      text,
+    ]);
+    const fields = { spec: { ingressClassName: 'nginx', defaultBackend } };
+    return { ...ingress[0], ...make(INGRESSES, 'web', fields, { annotations: Object.fromEntries(named) }) };
+  };
+
+  test('is healthy without an IngressClass of that name, unless the built-in controller is missing', async () => {
+    assert.equal(await outcomeOf([nginx(), ...rest]), 'healthy');
+    assert.equal(await outcomeOf([nginx(), service(), slice, pod, node]), 'class');
+  });
+
+  test('has a problem only if an unsupported annotation closes its paths', async () => {
+    assert.match(
+      await ask([nginx({ 'proxy-buffering': 'on' }), ...rest]),
+      /^healthy: .*note: .*has no effect/s,
+    );
+    assert.match(await ask([nginx({ 'auth-type': 'digest' }), ...rest]), /^warning: .*answer 503/s);
+  });
+
+  test('is not blamed for the event about an annotation that has been corrected', async () => {
+    const stale = make(EVENTS, 'e', {
+      involvedObject: { kind: 'Ingress', name: 'web', namespace: 'n', uid: 'Ingress-web' },
+      type: 'Warning',
+      reason: 'UnsupportedAnnotation',
+      message: 'nginx.ingress.kubernetes.io/limit-rps has the unsupported value "many"',
+    });
+    assert.equal(await outcomeOf([nginx({ 'limit-rps': '5' }), ...rest, stale]), 'healthy');
+  });
 });
 
 test('an Ingress is not healthy while another controller has port 80 of the nodes', async () => {

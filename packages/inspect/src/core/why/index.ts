@@ -8,7 +8,6 @@ export {
   HTTP_ROUTES,
   refersTo,
   type Route,
-  selects,
   sharedHosts,
 } from './gateway-api.ts';
 export { gather } from './gather.ts';

@@ -1,7 +1,16 @@
 /** Explains why an Ingress does not route requests. */
-import type { Event, Ingress, IngressClass, Pod } from '@kubelab/api';
+import type { Ingress, IngressClass, Pod } from '@kubelab/api';
 import { ADDON_YIELDED, isBuiltInClass, webPortsOf } from '@kubelab/api/addons';
 import { isPodReady } from '@kubelab/api/pods';
+import {
+  classesServing,
+  classNameOf,
+  conflictNotice,
+  conflictsAmong,
+  isOurs,
+  type Notice,
+  noticesOf,
+} from '@kubelab/api/ingress';
 import { advise, change } from './changes.ts';
 import { hasEnforcerNote } from './cni-plugin.ts';
 import {
@@ -14,6 +23,7 @@ import {
   isProblem,
   nameOf,
   patch,
+  said,
   some,
   through,
   title,
@@ -26,13 +36,11 @@ import type { Known, Lookup, Rules } from './rules.ts';
 import { type Backends, gatherBackends } from './service.ts';
 import { checkTlsSecrets } from './tls-secret.ts';
 
-export const isOwnClass = (one: IngressClass) => isBuiltInClass(one);
-
 interface Related extends Backends {
   classes: readonly IngressClass[] | undefined;
   badSecret: Explanation | undefined;
   policy: Finding | undefined;
-  conflict: Event | undefined;
+  notices: readonly Notice[];
   /** Whether the Ingress is for the built-in controller. */
   isOwn: boolean;
   /** A pod to which the built-in controller has released port 80 or 443. */
@@ -48,13 +56,6 @@ function backendsOf({ spec }: Ingress) {
 
 const hasAddress = ({ status }: Ingress) => (status?.loadBalancer?.ingress ?? []).length > 0;
 
-function isClassOf({ metadata, spec }: Ingress, one: IngressClass): boolean {
-  const name = spec.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'];
-  return name === undefined
-    ? one.metadata.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true'
-    : nameOf(one) === name;
-}
-
 async function checkSecrets({ metadata, spec }: Ingress, look: Lookup): Promise<Explanation | undefined> {
   const problems = (spec.tls ?? []).map(({ secretName: name, hosts = [] }) =>
     checkTlsSecrets(
@@ -67,17 +68,20 @@ async function checkSecrets({ metadata, spec }: Ingress, look: Lookup): Promise<
   return (await Promise.all(problems)).find(Boolean);
 }
 
-/** Returns an event about a conflict with another Ingress, unless one of them has been changed since. */
-async function findConflict(ingress: Ingress, look: Lookup): Promise<Event | undefined> {
-  for (const event of look.events.filter(({ reason }) => reason === 'RuleConflict')) {
-    const [, namespace, name = ''] = /^Ingress (\S+)\/(\S+)/.exec(event.message ?? '') ?? [];
-    const other = await look.in(namespace).get<Ingress>(INGRESSES, name);
-    const isCurrentFor = (object: Ingress) => currentWarnings({ events: [event], object }).length > 0;
-    // An Ingress that was recreated is now the newer one.
-    const isOlder = (other?.metadata.creationTimestamp ?? '') <= (ingress.metadata.creationTimestamp ?? '');
-    if (other !== undefined && isOlder && isCurrentFor(other) && isCurrentFor(ingress)) return event;
-  }
-  return undefined;
+/** Returns what the built-in controller reports. Its events cannot be used, because they outlive a fix and expire. */
+async function findNotices(ingress: Ingress, classes: readonly IngressClass[], look: Lookup) {
+  const hosts = new Set(hostsOf(ingress));
+  const rivals = (await look.optional(look.cluster.list<Ingress>(INGRESSES)))?.filter(
+    (other) => hostsOf(other).some((host) => hosts.has(host)) && isOurs(other, classes),
+  );
+  const conflicts = conflictsAmong(rivals ?? []).filter(
+    (each) => each.ingress.metadata.uid === ingress.metadata.uid,
+  );
+  return [...noticesOf(ingress), ...conflicts.map(conflictNotice)];
+}
+
+function hostsOf({ spec }: Ingress): string[] {
+  return [...(spec.rules ?? []).map(({ host = '' }) => host), ...(spec.defaultBackend ? [''] : [])];
 }
 
 export const ingressRules: Rules<Ingress, Related> = {
@@ -87,8 +91,8 @@ export const ingressRules: Rules<Ingress, Related> = {
       .flatMap(({ service }) => service ?? [])
       .map(({ name, port }) => ({ namespace, name, port: port?.name || port?.number }));
     const classes = await look.optional(look.cluster.list<IngressClass>(INGRESS_CLASSES));
-    const isOwn = classes?.some((one) => isClassOf(ingress, one) && isOwnClass(one)) === true;
-    const hasRival = classes?.some((one) => !isOwnClass(one)) === true;
+    const isOwn = isOurs(ingress, classes ?? []);
+    const hasRival = classes?.some((one) => !isBuiltInClass(one)) === true;
     const needsPods = hasRival && (isOwn || !hasAddress(ingress));
     const pods = needsPods ? await look.optional(look.cluster.list<Pod>(PODS)) : [];
     return {
@@ -96,7 +100,7 @@ export const ingressRules: Rules<Ingress, Related> = {
       portUser: pods?.find((pod) => webPortsOf(pod).length > 0),
       badSecret: await look.optional(checkSecrets(ingress, look)),
       classes,
-      conflict: await look.optional(findConflict(ingress, look)),
+      notices: isOwn ? await findNotices(ingress, classes ?? [], look) : [],
       policy: await look.optional(checkBackendPolicies(services, isOwn, look)),
       ...(await gatherBackends(services, look)),
     };
@@ -107,27 +111,22 @@ export const ingressRules: Rules<Ingress, Related> = {
     if (badSecret !== undefined) return badSecret;
     const noClass = whyNoClass(facts);
     if (noClass !== undefined) return noClass;
-    // The lab's ingress controller reports each unsupported annotation only once. The event's message begins with the annotation's name.
-    const warning =
-      facts.events.find(
-        ({ reason, message = '' }) =>
-          reason === 'UnsupportedAnnotation' &&
-          (message.split(' ')[0] ?? '') in (ingress.metadata.annotations ?? {}),
-      ) ??
-      facts.conflict ??
-      currentWarnings(facts).find(
-        ({ reason = '' }) =>
-          !['MissingClass', 'UnsupportedAnnotation', 'RuleConflict', ADDON_YIELDED].includes(reason),
-      );
-    if (warning !== undefined)
+    const { notices = [] } = facts;
+    const fault = notices.find(({ isHarmless }) => isHarmless !== true);
+    const warning = currentWarnings(facts).find(({ reason = '' }) =>
+      isOwn === true
+        ? reason === 'AddressNotAssigned' && !hasAddress(ingress)
+        : !/^(MissingClass|Unsupported\w+|RuleConflict)$/.test(reason) && reason !== ADDON_YIELDED,
+    );
+    if (fault !== undefined || warning !== undefined)
       return because(
         'warning',
         `The ingress controller reports a problem with ${title(facts)}.`,
-        [eventText(warning)],
-        'Change or remove the setting that the event names.',
+        [fault === undefined ? eventText(warning) : said(fault.reason, fault.message)],
+        'Change or remove the setting that the message names.',
       );
     // With several other classes, the pod may belong to the controller of any of them.
-    const hasOneRival = facts.classes?.filter((one) => !isOwnClass(one)).length === 1;
+    const hasOneRival = facts.classes?.filter((one) => !isBuiltInClass(one)).length === 1;
     const isAtHostPort = !isOwn && hasOneRival && portUser !== undefined && isPodReady(portUser);
     if (!hasAddress(ingress) && !isAtHostPort)
       return because(
@@ -163,21 +162,23 @@ export const ingressRules: Rules<Ingress, Related> = {
         `${title(facts)} has no address. That is usual if its controller is pod ${nameOf(portUser)}, which uses a host port.`,
         examined,
       );
-    return healthy(`${title(facts)} is healthy: it has an address, and its backends are ready.`, examined);
+    const notes = notices.map(({ message }): Explanation => {
+      const next = 'If the application needs that setting, install its ingress controller.';
+      return { ...because('warning', `${title(facts)}: ${message}.`, [], next), weight: 'note' };
+    });
+    const summary = `${title(facts)} is healthy: it has an address, and its backends are ready.`;
+    return { ...healthy(summary, examined), notes };
   },
 };
 
 function whyNoClass(facts: Known<Ingress, Related>): Explanation | undefined {
-  const {
-    object: { metadata, spec },
-    classes,
-  } = facts;
-  const name = spec.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'];
+  const { classes } = facts;
+  const name = classNameOf(facts.object);
   // Some ingress controllers also serve an Ingress that has no IngressClass.
   if (
     classes === undefined ||
-    classes.some((one) => isClassOf(facts.object, one)) ||
-    (hasAddress(facts.object) && spec.ingressClassName === undefined)
+    classesServing(facts.object, classes).length > 0 ||
+    (hasAddress(facts.object) && facts.object.spec.ingressClassName === undefined)
   )
     return undefined;
   const answer =

@@ -2,6 +2,8 @@
 import type { NetworkPolicy, Node, Pod, Service } from '@kubelab/api';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { isPodActive, isPodReady } from '@kubelab/api/pods';
+import { directionsOf, INGRESS_LABELS } from '@kubelab/api/policy-model';
+import { targetPortOn } from '@kubelab/api/endpoints';
 import { enforcerNote } from './cni-plugin.ts';
 import {
   type AnyObject,
@@ -14,7 +16,7 @@ import {
   unknown,
 } from './facts.ts';
 import { NAMESPACES, NETWORK_POLICIES, NODES, PODS, SERVICES } from './kinds.ts';
-import { containerPorts, selecting } from './pods.ts';
+import { selecting } from './pods.ts';
 import type { Backend, Lookup } from './rules.ts';
 
 type ServicePort = NonNullable<NonNullable<Service['spec']>['ports']>[number];
@@ -43,8 +45,9 @@ function isolating(
 ): NetworkPolicy[] {
   if (pod.spec.hostNetwork === true) return [];
   return policies.filter(
-    ({ spec: { podSelector = {}, policyTypes = ['Ingress'] } }) =>
-      policyTypes.includes(type) && labelSelectorMatcher(podSelector).matches(pod.metadata.labels),
+    (policy) =>
+      directionsOf(policy).includes(type === 'Ingress' ? 'ingress' : 'egress') &&
+      labelSelectorMatcher(policy.spec.podSelector ?? {}).matches(pod.metadata.labels),
   );
 }
 
@@ -59,15 +62,10 @@ export function restrictionOf(policies: readonly NetworkPolicy[], pod: Pod, type
 }
 
 /** Reports whether a rule covers a Service port. Policies apply to the pod's `targetPort`, not to the Service's `port`. */
-function coversPort(
-  { ports = [] }: Rule,
-  pod: Pod,
-  { port, targetPort = port, protocol = 'TCP' }: ServicePort,
-) {
-  const declared = containerPorts([pod]);
-  const numberOf = (given: number | string) =>
-    typeof given === 'number' ? given : Number(declared.find(({ name }) => name === given)?.containerPort);
-  const target = numberOf(targetPort);
+function coversPort({ ports = [] }: Rule, pod: Pod, servicePort: ServicePort) {
+  const { protocol = 'TCP' } = servicePort;
+  const numberOf = (targetPort: number | string) => Number(targetPortOn({ ...servicePort, targetPort }, pod));
+  const target = Number(targetPortOn(servicePort, pod));
   const covers = ({ port: first, endPort, protocol: allowed = 'TCP' }: (typeof ports)[number]) =>
     allowed === protocol &&
     (first === undefined || (numberOf(first) <= target && target <= (endPort ?? numberOf(first))));
@@ -167,7 +165,7 @@ export async function checkBackendPolicies(backends: readonly Backend[], isOwn: 
         description: 'the ingress controller (k8s-app=kubelab-ingress in kube-system)',
         namespace: 'kube-system',
         namespaceLabels: (await look.cluster.get<AnyObject>(NAMESPACES, 'kube-system'))?.metadata.labels,
-        labels: { 'k8s-app': 'kubelab-ingress' },
+        labels: INGRESS_LABELS,
       }
     : undefined;
   const findings = [];

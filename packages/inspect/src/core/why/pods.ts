@@ -103,9 +103,3 @@ export function containerPorts(pods: readonly Pod[] = []) {
     .flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? [])])
     .flatMap(({ ports = [] }) => ports);
 }
-
-export function claimsOf({ metadata, spec }: Pod): string[] {
-  return (spec.volumes ?? []).flatMap(({ name, ephemeral, persistentVolumeClaim }) =>
-    ephemeral === undefined ? (persistentVolumeClaim?.claimName ?? []) : `${metadata.name}-${name}`,
-  );
-}

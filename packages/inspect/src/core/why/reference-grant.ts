@@ -1,4 +1,5 @@
 /** Explains why a Gateway or a route may not use an object in another namespace. */
+import { type Grant, isGranted } from '@kubelab/api/gateway-rules';
 import { advise, change } from './changes.ts';
 import {
   type AnyObject,
@@ -13,10 +14,6 @@ import { GRANTS, GROUP, type Reference } from './gateway-api.ts';
 import { SECRETS, SERVICES } from './kinds.ts';
 import type { Lookup } from './rules.ts';
 
-interface Grant extends AnyObject {
-  readonly spec: Readonly<Record<'from' | 'to', readonly Partial<Reference>[]>>;
-}
-
 /** Checks that each reference to another namespace has a ReferenceGrant there. `usualKind` is the default for a reference's `kind`. */
 export async function checkGrants(
   user: Pick<Subject, 'kind' | 'namespace' | 'name'>,
@@ -24,15 +21,11 @@ export async function checkGrants(
   usualKind: string,
   look: Lookup,
 ): Promise<Explanation | undefined> {
-  const from = { group: GROUP, kind: user.kind, namespace: user.namespace };
-  for (const { group = '', kind = usualKind, namespace = user.namespace, name } of references) {
-    if (namespace === user.namespace) continue;
-    const grants = await look.in(namespace).list<Grant>(GRANTS);
-    const allows = ({ spec }: Grant) =>
-      spec.from.some(
-        (one) => one.group === GROUP && one.kind === from.kind && one.namespace === from.namespace,
-      ) && spec.to.some((one) => one.group === group && one.kind === kind && (one.name ?? name) === name);
-    if (grants.some(allows)) continue;
+  const from = { group: GROUP, kind: user.kind, namespace: user.namespace ?? '' };
+  for (const { group = '', kind = usualKind, namespace = from.namespace, name } of references) {
+    if (namespace === from.namespace) continue;
+    const grants = await look.in(namespace).list<Grant & AnyObject>(GRANTS);
+    if (isGranted(grants, from, { group, kind, namespace, name })) continue;
     const known = [SERVICES, SECRETS].find((each) => each.group === group && each.kind === kind);
     const isMissing = known !== undefined && (await look.in(namespace).get(known, name)) === undefined;
     const grant = {

@@ -1,4 +1,5 @@
 /** Explains why a route is not attached to a Gateway, or why the listeners that it is attached to do not work. */
+import { selectsListener } from '@kubelab/api/gateway-rules';
 import type { Condition } from '../objects.ts';
 import { advise, change } from './changes.ts';
 import {
@@ -25,7 +26,6 @@ import {
   parentOf,
   type Reference,
   type Route,
-  selects,
   sharedHosts,
 } from './gateway-api.ts';
 import { isKind, type Kind } from './kinds.ts';
@@ -206,7 +206,9 @@ function whyNamespaceRejected(
 function fittingListeners({ parent, reference, routeKind }: Attachment): Listener[] {
   const takesKind = (listener: Listener) =>
     listenerStatus(parent, listener)?.supportedKinds?.some(({ kind }) => kind === routeKind.kind) ?? true;
-  return parent.spec.listeners.filter((listener) => selects(reference, listener) && takesKind(listener));
+  return parent.spec.listeners.filter(
+    (listener) => selectsListener(reference, listener) && takesKind(listener),
+  );
 }
 
 function changeParent(kind: Kind, route: Route, old: Reference, reference: Reference): string {

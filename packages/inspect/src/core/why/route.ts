@@ -1,4 +1,5 @@
 /** Explains why an HTTPRoute, or another route of the Gateway API, does not forward traffic. */
+import { GATEWAY_CONTROLLER } from '@kubelab/api/gateway-rules';
 import { hasEnforcerNote } from './cni-plugin.ts';
 import {
   because,
@@ -18,8 +19,6 @@ import { checkGrants } from './reference-grant.ts';
 import { checkParent } from './route-parent.ts';
 import type { Rules } from './rules.ts';
 import { type Backends, gatherBackends } from './service.ts';
-
-const OWN_CONTROLLER = 'kubelab.io/gateway';
 
 interface Related extends Backends {
   parents: readonly Finding[];
@@ -50,7 +49,7 @@ export const routeRules: Rules<Route, Related> = {
       .flatMap(activeBackends)
       .filter(isService)
       .map(({ namespace = route.metadata.namespace, name, port }) => ({ namespace, name, port }));
-    const isOwn = route.status?.parents?.every(({ controllerName }) => controllerName === OWN_CONTROLLER);
+    const isOwn = route.status?.parents?.every(({ controllerName }) => controllerName === GATEWAY_CONTROLLER);
     return {
       parents: parents.filter((finding) => finding !== undefined),
       missingGrant: await checkGrants(look.subject, references, 'Service', look),

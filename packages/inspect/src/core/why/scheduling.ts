@@ -7,6 +7,9 @@ import { controllerOf } from '@kubelab/api/owners';
 import { isPodReady, isPodTerminal, isTerminating } from '@kubelab/api/pods';
 import { compareQuantities } from '@kubelab/api/quantity';
 import { untolerated } from '@kubelab/api/tolerations';
+import { claimNamesOf } from '@kubelab/api/volume-match';
+import { hostPortsClash, hostPortsOf } from '@kubelab/api/host-ports';
+import { scaledValue } from '@kubelab/api/int-or-percent';
 import { advise, change, type Steps } from './changes.ts';
 import { whyDown } from './components.ts';
 import {
@@ -26,7 +29,7 @@ import {
 } from './facts.ts';
 import { CLAIMS, DEPLOYMENTS, NODES, PODS } from './kinds.ts';
 import { INSTALL_CNI_STEP } from './node.ts';
-import { claimsOf, ownedBy, selecting } from './pods.ts';
+import { ownedBy, selecting } from './pods.ts';
 import { withQuota } from './quota.ts';
 import { type Known, type Lookup, subjectOf } from './rules.ts';
 import { blocksScheduling } from './storage.ts';
@@ -53,7 +56,7 @@ export async function gatherUnscheduled(
   owner: AnyObject | undefined,
   look: Lookup,
 ): Promise<Unscheduled & Pick<Facts, 'awaited'>> {
-  const claims = await Promise.all(claimsOf(pod).map((name) => look.optional(look.about(CLAIMS, name))));
+  const claims = await Promise.all(claimNamesOf(pod).map((name) => look.optional(look.about(CLAIMS, name))));
   const isDefault = pod.spec.schedulerName === 'default-scheduler';
   const effect = `pod ${pod.metadata.name} stays Pending`;
   const isAvoiding = getCondition(pod.status?.conditions, 'PodScheduled')?.message?.includes('anti-affinity');
@@ -216,11 +219,10 @@ function whyOldPodsBlock(
   if (rollout === undefined) return undefined;
   const { metadata, spec } = rollout.deployment;
   const most = spec.strategy?.rollingUpdate?.maxUnavailable ?? 0;
-  const allowed =
-    typeof most === 'number' ? most : Math.floor((Number.parseInt(most, 10) * (spec.replicas ?? 1)) / 100);
+  const allowed = scaledValue(most, spec.replicas ?? 1, 'down') ?? 0;
   const isInTheWay = (old: Pod) =>
     (reasons.includes('anti-affinity') && separatingKeys(pod, old).length > 0) ||
-    (reasons.includes('free ports') && hostPortsOf(old).some((port) => hostPortsOf(pod).includes(port))) ||
+    (reasons.includes('free ports') && hostPortsClash(hostPortsOf(pod), hostPortsOf(old))) ||
     /Insufficient|Too many pods/.test(reasons);
   if (allowed > 0 || /pod affinity|volume node affinity|topology spread/.test(reasons)) return undefined;
   if (!rollout.oldPods.some(isInTheWay) || !fitsInPlace(facts, rollout)) return undefined;
@@ -264,10 +266,6 @@ function fitsInPlace(facts: Known<Pod, Unscheduled>, { deployment, readyPods }: 
     !readyPods.some((other) => other !== own && collide(other, own));
 
   return readyPods.length >= (deployment.spec.replicas ?? 1) && readyPods.every(isReplaceable);
-}
-
-function hostPortsOf({ spec }: Pod): number[] {
-  return spec.containers.flatMap(({ ports = [] }) => ports.flatMap(({ hostPort }) => hostPort || []));
 }
 
 /** A cordon's taint does not count. */

@@ -1,6 +1,7 @@
 /** Compares the ports of a Service with the sockets on which its pods listen. */
 import type { Pod, Service } from '@kubelab/api';
-import { isMemberPod, isPodActive, isPodReady } from '@kubelab/api/pods';
+import { isMemberPod, isPodActive, isPodReady, isSidecar } from '@kubelab/api/pods';
+import { targetPortOn } from '@kubelab/api/endpoints';
 import { acceptsAt, isLoopback, type ListeningSocket, socketText } from '../path/sockets.ts';
 import { advise, change } from './changes.ts';
 import { address, type Advice, because, type Explanation, kubectl, nameOf, some, title } from './facts.ts';
@@ -54,7 +55,7 @@ export function isTargetWrong(pod: Pod, target: number, open: number, portName =
   if (pod.spec.hostNetwork === true || (AUXILIARY.test(name) && !AUXILIARY.test(portName))) return false;
   if (declared.some(({ containerPort }) => containerPort === target)) return false;
   // A socket does not show which container has opened it.
-  const sidecars = pod.spec.initContainers?.filter(({ restartPolicy }) => restartPolicy === 'Always') ?? [];
+  const sidecars = pod.spec.initContainers?.filter(isSidecar) ?? [];
   return pod.spec.containers.length + sidecars.length === 1;
 }
 
@@ -76,11 +77,9 @@ function whyWrongPort(
   const { ports = [], clusterIP } = facts.object.spec ?? {};
   const declared = containerPorts([pod]);
   const ips = (pod.status?.podIPs ?? []).map(({ ip }) => ip);
-  const targets = ports.flatMap(({ name = '', port, targetPort = port, protocol = 'TCP' }, index) => {
-    const number =
-      typeof targetPort === 'number'
-        ? targetPort
-        : declared.find((each) => each.name === targetPort)?.containerPort;
+  const targets = ports.flatMap((port, index) => {
+    const { name = '', protocol = 'TCP' } = port;
+    const number = targetPortOn(port, pod);
     if (number === undefined || protocol === 'SCTP') return [];
     const isDeclared = declared.some(
       (each) => each.containerPort === number && (each.protocol ?? 'TCP') === protocol,

@@ -3,7 +3,7 @@ import type { EndpointSlice, Pod, Service } from '@kubelab/api';
 import { ADDON_YIELDED } from '@kubelab/api/addons';
 import { humanDuration } from '@kubelab/api/age';
 import { getCondition } from '@kubelab/api/conditions';
-import { isEndpointReady, SERVICE_NAME_LABEL } from '@kubelab/api/endpoints';
+import { isEndpointReady, SERVICE_NAME_LABEL, targetPortOn } from '@kubelab/api/endpoints';
 import { labelSetMatcher } from '@kubelab/api/labels';
 import { isPodActive, isPodReady } from '@kubelab/api/pods';
 import { nearest } from '@kubelab/component-base/flags';
@@ -29,7 +29,7 @@ import {
 } from './facts.ts';
 import { NODES, PODS, SERVICES, SLICES } from './kinds.ts';
 import { checkPolicies } from './network-policy.ts';
-import { containerPorts, inTrouble, noPodsStep, selecting } from './pods.ts';
+import { inTrouble, noPodsStep, selecting } from './pods.ts';
 import { quotaFor, withQuota } from './quota.ts';
 import type { Backend, Known, Lookup, Rules } from './rules.ts';
 import { checkPorts } from './service-ports.ts';
@@ -217,10 +217,8 @@ function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Expl
       )
     );
   }
-  const named = new Set(containerPorts(pods).map(({ name, protocol = 'TCP' }) => `${name}/${protocol}`));
-  const port = service.spec?.ports?.find(
-    ({ targetPort, protocol = 'TCP' }) =>
-      typeof targetPort === 'string' && !named.has(`${targetPort}/${protocol}`),
+  const port = service.spec?.ports?.find((each) =>
+    pods.every((one) => targetPortOn(each, one) === undefined),
   );
   if (port !== undefined) {
     const kind = (port.protocol ?? 'TCP') === 'TCP' ? 'port' : `${port.protocol} port`;

@@ -13,6 +13,13 @@ import { nodeSelectorMatcher } from '@kubelab/api/node-affinity';
 import { isTerminating } from '@kubelab/api/pods';
 import { compareQuantities } from '@kubelab/api/quantity';
 import { storageClassOf } from '@kubelab/api/storage-class';
+import {
+  claimNamesOf,
+  isReservedFor,
+  NO_PROVISIONER,
+  SELECTED_NODE,
+  volumeMismatch,
+} from '@kubelab/api/volume-match';
 import { advise, change } from './changes.ts';
 import {
   because,
@@ -35,7 +42,7 @@ import {
 } from './facts.ts';
 import { NODES, PODS, STORAGE_CLASSES, VOLUMES } from './kinds.ts';
 import { whyNotReady } from './node.ts';
-import { claimsOf, inTrouble } from './pods.ts';
+import { inTrouble } from './pods.ts';
 import type { Known, Rules } from './rules.ts';
 import { whyWorkloadLacksPods, workloadWith } from './workloads.ts';
 
@@ -44,8 +51,6 @@ interface Related {
   volumes: readonly PersistentVolume[];
 }
 type Claim = Known<PersistentVolumeClaim, Related>;
-
-const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
 export const claimRules: Rules<PersistentVolumeClaim, Related> = {
   needsController: true,
@@ -61,7 +66,7 @@ export const claimRules: Rules<PersistentVolumeClaim, Related> = {
       look.cluster.list<PersistentVolume>(VOLUMES),
       look.isAsked ? look.list<Pod>(PODS) : [],
     ]);
-    const users = pods.filter((pod) => claimsOf(pod).includes(metadata.name));
+    const users = pods.filter((pod) => claimNamesOf(pod).includes(metadata.name));
     const mounts = (template: PodTemplateSpec) =>
       template.spec?.volumes?.some((each) => each.persistentVolumeClaim?.claimName === metadata.name) ===
       true;
@@ -122,7 +127,7 @@ function classOf({ object, classes }: Claim): StorageClass | undefined {
 
 function waitsForPod(facts: Claim): boolean {
   const { metadata, spec } = facts.object;
-  const hasNode = metadata.annotations?.['volume.kubernetes.io/selected-node'] !== undefined;
+  const hasNode = metadata.annotations?.[SELECTED_NODE] !== undefined;
   if (classOf(facts)?.provisioner === NO_PROVISIONER && nearestVolume(facts) !== undefined) return false;
   return classOf(facts)?.volumeBindingMode === 'WaitForFirstConsumer' && !hasNode && !spec?.volumeName;
 }
@@ -144,7 +149,7 @@ function whyReserved(
 
 function whyNotBoundTo(facts: Claim, name: string, evidence: readonly (string | undefined)[]): Explanation {
   const volume = facts.volumes?.find((each) => nameOf(each) === name);
-  const { namespace, name: other, uid } = volume?.spec?.claimRef ?? {};
+  const { namespace, name: other } = volume?.spec?.claimRef ?? {};
   const recreate = 'recreate the claim without `volumeName`';
   if (volume === undefined) {
     const state = facts.object.status?.phase === 'Lost' ? 'has lost its volume' : 'asks for volume';
@@ -156,11 +161,7 @@ function whyNotBoundTo(facts: Claim, name: string, evidence: readonly (string | 
     );
   }
   if (volume.status?.phase === 'Released') return whyReserved(facts, volume, evidence);
-  const { metadata } = facts.object;
-  if (
-    other !== undefined &&
-    (uid ? uid !== metadata.uid : other !== metadata.name || namespace !== metadata.namespace)
-  )
+  if (other !== undefined && !isReservedFor(volume, facts.object))
     return because(
       'claim',
       `${title(facts)} asks for volume ${name}, which belongs to claim ${namespace}/${other}.`,
@@ -257,24 +258,29 @@ function whyNoVolume(facts: Claim, evidence: readonly (string | undefined)[]): E
 /** Returns what keeps a volume from being bound to a claim, as clauses about the volume. */
 function differences(volume: PersistentVolume, claim: PersistentVolumeClaim): string[] {
   const { capacity, accessModes = [], volumeMode, claimRef } = volume.spec ?? {};
-  const { spec, metadata } = claim;
+  const { spec } = claim;
   const [size = '0', wanted = '0'] = [capacity?.['storage'], spec.resources?.requests?.['storage']];
   const mode = spec.accessModes?.find((each) => !accessModes.includes(each));
   const holder = claimRef && `${claimRef.namespace}/${claimRef.name}`;
-  const isOwn =
-    holder === `${metadata.namespace}/${metadata.name}` && (claimRef?.uid ?? metadata.uid) === metadata.uid;
-  return [
-    storageClassOf(volume) !== storageClassOf(claim) &&
+  const isOwn = isReservedFor(volume, claim);
+  const found = [
+    !isOwn &&
+      storageClassOf(volume) !== storageClassOf(claim) &&
       `has the class "${storageClassOf(volume)}" instead of "${storageClassOf(claim)}"`,
     compareQuantities(size, wanted) < 0 && `has ${size} instead of the requested ${wanted}`,
     mode !== undefined && `has the access mode ${accessModes.join(', ')} instead of ${mode}`,
     volumeMode !== spec.volumeMode && `has the volume mode ${volumeMode} instead of ${spec.volumeMode}`,
-    !labelSelectorMatcher(spec.selector ?? {}).matches(volume.metadata.labels) &&
+    !isOwn &&
+      !labelSelectorMatcher(spec.selector ?? {}).matches(volume.metadata.labels) &&
       `lacks the selected labels ${formatLabelSelector(spec.selector)}`,
     holder !== undefined &&
       !isOwn &&
       `is ${volume.status?.phase === 'Bound' ? 'already bound to' : 'reserved for'} claim ${holder}`,
   ].filter((each) => each !== false);
+
+  // The clauses above put the usual reasons into words. The binder's rule has further ones.
+  const mismatch = volumeMismatch(volume, claim);
+  return found.length === 0 && mismatch !== undefined ? [`is unsuitable (${mismatch})`] : found;
 }
 
 /** Finds the volume with the fewest differences, preferring the claim's class. Returns undefined if one matches. */

@@ -1,7 +1,9 @@
+import { objectKey } from '@kubelab/api';
+import { byAge } from '@kubelab/api/ingress';
+import { GATEWAY_CONTROLLER } from '@kubelab/api/gateway-rules';
 import type { DeepReadonly } from '@kubelab/client';
-import { byAge, keyOf } from '../../../core/compile.ts';
 import type { BackendTls } from '../../../core/routes.ts';
-import { authoritiesIn, GATEWAY_CONTROLLER, type GatewaySources } from './sources.ts';
+import { authoritiesIn, type GatewaySources } from './sources.ts';
 import {
   condition,
   type BackendTlsPolicy,
@@ -59,7 +61,7 @@ export class BackendTlsPolicies {
     if (judged === undefined) return undefined;
     const conflict = notAccepted(
       'Conflicted',
-      `The older policy ${keyOf(judged.policy)} has the same target`,
+      `The older policy ${objectKey(judged.policy)} has the same target`,
     );
     for (const each of all) {
       const known = this.#used.get(each) ?? new Map<string, Omit<PolicyAncestorStatus, 'controllerName'>>();
@@ -78,7 +80,7 @@ export class BackendTlsPolicies {
   get status(): ReadonlyMap<string, readonly PolicyAncestorStatus[]> {
     return new Map(
       [...this.#used].map(([{ policy }, gateways]) => [
-        keyOf(policy),
+        objectKey(policy),
         [...gateways.values()].map(({ ancestorRef, conditions }) => ({
           ancestorRef,
           controllerName: GATEWAY_CONTROLLER,

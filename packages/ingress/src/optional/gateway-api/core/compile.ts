@@ -1,12 +1,12 @@
-import type { KubeObject } from '@kubelab/api';
+import { type KubeObject, objectKey } from '@kubelab/api';
+import { byAge } from '@kubelab/api/ingress';
+import { GATEWAY_CONTROLLER, intersect, selectsListener } from '@kubelab/api/gateway-rules';
 import type { DeepReadonly } from '@kubelab/client';
 import { type AddressRequest, type Assignment, isIpAddress } from '../../../core/address-service.ts';
-import { byAge, keyOf } from '../../../core/compile.ts';
 import type { Route } from '../../../core/routes.ts';
 import { type BackendSources, BackendTlsPolicies } from './backend-tls.ts';
 import { tlsConditions } from './frontend-tls.ts';
 import { addressRequests } from './gateway-service.ts';
-import { intersect } from './hostnames.ts';
 import { asHttpRoute } from './grpc-route.ts';
 import {
   acceptedCondition,
@@ -21,7 +21,7 @@ import {
 import { nodePorts, type ServedPort } from './node-ports.ts';
 import { type CompiledRoute, compileRoute, compileStream } from './routes.ts';
 import type { ServedListener, StreamListener } from './served-listener.ts';
-import { GATEWAY_CONTROLLER, type GatewaySources, ourGateways, takesFrom } from './sources.ts';
+import { type GatewaySources, ourGateways, takesFrom } from './sources.ts';
 import {
   condition,
   isPassthrough,
@@ -93,24 +93,26 @@ export function compileGateways(objects: GatewaySources): GatewayPlan {
   const sets = (sources.listenerSets ?? []).toSorted(byAge);
   const setsOf = new Map(
     gateways.map((gateway) => {
-      const own = sets.filter((set) => parentKey(set, set.spec.parentRef) === `Gateway/${keyOf(gateway)}`);
+      const own = sets.filter(
+        (set) => parentKey(set, set.spec.parentRef) === `Gateway/${objectKey(gateway)}`,
+      );
       const allowed = gateway.spec.allowedListeners?.namespaces ?? {};
       const isTaken = ({ metadata }: DeepReadonly<ListenerSet>) =>
         takesFrom(metadata.namespace ?? '', gateway.metadata.namespace, allowed, sources);
-      return [keyOf(gateway), { own, taken: own.filter(isTaken) }];
+      return [objectKey(gateway), { own, taken: own.filter(isTaken) }];
     }),
   );
   const all = gateways.flatMap((gateway) =>
-    judgeListeners(gateway, setsOf.get(keyOf(gateway))?.taken ?? [], sources),
+    judgeListeners(gateway, setsOf.get(objectKey(gateway))?.taken ?? [], sources),
   );
-  const judged = Map.groupBy(all, ({ owner }) => `${ownerKind(owner)}/${keyOf(owner)}`);
+  const judged = Map.groupBy(all, ({ owner }) => `${ownerKind(owner)}/${objectKey(owner)}`);
   const attached = new Map<JudgedListener, Attachment[]>();
   const routeStatus = new Map<string, RouteParentStatus[]>();
 
   for (const { kind, route, compile } of allRoutes(sources)) {
     const parents = (route.spec.parentRefs ?? []).filter((parent) => judged.has(parentKey(route, parent)));
     if (parents.length === 0) continue;
-    const key = `${kind}/${keyOf(route)}`;
+    const key = `${kind}/${objectKey(route)}`;
     const compiled = compile();
     const statuses = parents.map((parentRef): RouteParentStatus => {
       const listeners = judged.get(parentKey(route, parentRef)) ?? [];
@@ -128,7 +130,7 @@ export function compileGateways(objects: GatewaySources): GatewayPlan {
     routeStatus.set(key, statuses);
   }
 
-  const listenersOf = (owner: ListenerOwner) => judged.get(`${ownerKind(owner)}/${keyOf(owner)}`) ?? [];
+  const listenersOf = (owner: ListenerOwner) => judged.get(`${ownerKind(owner)}/${objectKey(owner)}`) ?? [];
   const requests = addressRequests(all);
   const listeners = all
     .filter(({ isServed, isClosed }) => isServed || isClosed)
@@ -139,22 +141,22 @@ export function compileGateways(objects: GatewaySources): GatewayPlan {
     services: [...requests.values()],
     gatewayStatus: new Map(
       gateways.map((gateway) => {
-        const request = requests.get(keyOf(gateway));
+        const request = requests.get(objectKey(gateway));
         const assignment = request === undefined ? { addresses: [] } : sources.addressesOf(request);
-        const served = (setsOf.get(keyOf(gateway))?.taken ?? []).filter((set) =>
+        const served = (setsOf.get(objectKey(gateway))?.taken ?? []).filter((set) =>
           listenersOf(set).some(({ isServed }) => isServed),
         );
         const status = statusOf(gateway, listenersOf(gateway), attached, assignment);
         // The definitions of older releases, which have no ListenerSets, drop the count.
         const isCounted =
           (gateway.spec.allowedListeners ?? gateway.status?.attachedListenerSets) !== undefined;
-        return [keyOf(gateway), isCounted ? { ...status, attachedListenerSets: served.length } : status];
+        return [objectKey(gateway), isCounted ? { ...status, attachedListenerSets: served.length } : status];
       }),
     ),
     listenerSetStatus: new Map(
       [...setsOf.values()].flatMap(({ own, taken }) =>
         own.map((set) => [
-          keyOf(set),
+          objectKey(set),
           {
             conditions: observed(setConditions(set, taken.includes(set), listenersOf(set)), set),
             listeners: listenerStatuses(listenersOf(set), attached),
@@ -192,11 +194,7 @@ function attach(
     accepted: notAccepted(reason, message),
     places: [],
   });
-  const named = listeners.filter(
-    ({ listener }) =>
-      (parent.sectionName === undefined || parent.sectionName === listener.name) &&
-      (parent.port === undefined || parent.port === listener.port),
-  );
+  const named = listeners.filter(({ listener }) => selectsListener(parent, listener));
   if (named.length === 0) return refuse('NoMatchingParent', 'The Gateway has no such listener');
   const allowing = named.filter((each) => allows(each, from, sources));
   if (allowing.length === 0)
@@ -241,7 +239,7 @@ function serve(
         .map((route) => ({ ...route, options: { ...route.options, clientAuthorities } })),
     );
   return {
-    gateway: keyOf(gateway),
+    gateway: objectKey(gateway),
     port: listener.port,
     isTls,
     hostname,

@@ -1,6 +1,7 @@
 /** Client certificate validation according to a Gateway's `spec.tls`. */
+import { isGranted } from '@kubelab/api/gateway-rules';
 import type { DeepReadonly } from '@kubelab/client';
-import { authoritiesIn, type GatewaySources, isGranted } from './sources.ts';
+import { authoritiesIn, type GatewaySources } from './sources.ts';
 import {
   type Condition,
   condition,

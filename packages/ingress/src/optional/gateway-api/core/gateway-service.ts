@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { newControllerRef } from '@kubelab/api';
+import { newControllerRef, objectKey } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import {
   type AddressPort,
@@ -7,7 +7,6 @@ import {
   INGRESS_ADDRESS,
   TARGET_PORTS,
 } from '../../../core/address-service.ts';
-import { keyOf } from '../../../core/compile.ts';
 import type { JudgedListener } from './listeners.ts';
 import { Gateway, GROUP } from './types.ts';
 
@@ -26,7 +25,7 @@ export function addressRequests(listeners: readonly JudgedListener[]): Map<strin
   const requests = new Map<string, AddressRequest & { readonly ports: AddressPort[] }>();
   for (const { gateway, listener, needsPort } of listeners) {
     if (!needsPort || taken.size >= count) continue;
-    const key = keyOf(gateway);
+    const key = objectKey(gateway);
     const request = requests.get(key) ?? { metadata: serviceMetadata(gateway), ports: [] };
     requests.set(key, request);
     const [protocol, port] = [listener.protocol === 'UDP' ? 'UDP' : 'TCP', listener.port] as const;

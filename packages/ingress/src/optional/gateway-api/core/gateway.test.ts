@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import type { ConfigMap, EndpointSlice, Secret, Service } from '@kubelab/api';
+import { GATEWAY_CONTROLLER, intersect } from '@kubelab/api/gateway-rules';
 import { createAuthority } from '@kubelab/pki';
 import fc from 'fast-check';
 import {
@@ -13,10 +14,9 @@ import {
 import { isSame } from '../../../core/is-same.ts';
 import type { RequestFacts } from '../../../core/match.ts';
 import { compileGateways, type GatewayPlan } from './compile.ts';
-import { intersect } from './hostnames.ts';
 import { chooseGatewayRoute } from './match.ts';
 import { conflictsOn } from './node-ports.ts';
-import { GATEWAY_CONTROLLER, type GatewaySources } from './sources.ts';
+import type { GatewaySources } from './sources.ts';
 import { keepTimes } from './status.ts';
 import type {
   Condition,

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { before, suite, test } from 'node:test';
 import type { ConfigMap, EndpointSlice, Service } from '@kubelab/api';
+import { GATEWAY_CONTROLLER } from '@kubelab/api/gateway-rules';
 import { createAuthority } from '@kubelab/pki';
 import { compileGateways, type GatewayPlan } from './compile.ts';
 import { candidatesFor, chooseGatewayRoute, streamBackends } from './match.ts';
-import { GATEWAY_CONTROLLER, type GatewaySources } from './sources.ts';
+import type { GatewaySources } from './sources.ts';
 import type {
   BackendTlsPolicy,
   Gateway,

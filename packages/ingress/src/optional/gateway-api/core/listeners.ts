@@ -1,9 +1,10 @@
+import { objectKey } from '@kubelab/api';
+import { isGranted } from '@kubelab/api/gateway-rules';
 import type { DeepReadonly } from '@kubelab/client';
-import { keyOf } from '../../../core/compile.ts';
 import type { Certificate } from '../../../core/routes.ts';
 import { certificateIn } from '../key-pair.ts';
 import { clientCheckOf } from './frontend-tls.ts';
-import { type GatewaySources, isGranted } from './sources.ts';
+import type { GatewaySources } from './sources.ts';
 import {
   type Condition,
   condition,
@@ -198,7 +199,7 @@ function judgeReferences(
     else if (!isGranted(sources.grants, from, { group, kind, namespace, name }))
       fail(
         'RefNotPermitted',
-        `No ReferenceGrant in "${namespace}" lets ${keyOf(owner)} use Secret "${name}"`,
+        `No ReferenceGrant in "${namespace}" lets ${objectKey(owner)} use Secret "${name}"`,
       );
     else if (found === undefined)
       fail(
@@ -225,7 +226,7 @@ export function setConditions(
 ): Condition[] {
   if (!isTaken)
     return [
-      notAccepted('NotAllowed', `The Gateway does not allow listeners from "${keyOf(set)}"`),
+      notAccepted('NotAllowed', `The Gateway does not allow listeners from "${objectKey(set)}"`),
       condition('Programmed', false, 'NotAllowed', 'No listener accepts connections'),
     ];
   const isServed = listeners.some((listener) => listener.isServed);

@@ -1,8 +1,8 @@
+import { compareHosts, hostMatches, patternsFor } from '@kubelab/api/gateway-rules';
 import { matchesRules } from '../../../core/http-rules.ts';
 import { matchesPath, type RequestFacts } from '../../../core/match.ts';
 import type { Route, WeightedBackend } from '../../../core/routes.ts';
 import type { ServedListener } from './served-listener.ts';
-import { compareHosts, hostMatches, patternsFor } from './hostnames.ts';
 
 /** A listener that could serve a host. */
 export interface Candidate {

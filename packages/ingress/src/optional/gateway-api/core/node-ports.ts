@@ -2,10 +2,10 @@
  * Decides what the nodes serve on which port. Each port of a Gateway is served twice: on a target port of the Gateway's Service, which
  * belongs to that Gateway alone, and on the listener's own port number, which all Gateways share. Pure.
  */
+import { compareHosts } from '@kubelab/api/gateway-rules';
 import { type AddressRequest, INGRESS_ADDRESS } from '../../../core/address-service.ts';
 import { matchesPath } from '../../../core/match.ts';
 import type { ServedListener } from './served-listener.ts';
-import { compareHosts } from './hostnames.ts';
 import { type Candidate, candidatesFor, isExclusive, routesFor } from './match.ts';
 
 type PortKind = 'http' | 'tls' | 'tcp' | 'udp';

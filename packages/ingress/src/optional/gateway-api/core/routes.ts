@@ -1,7 +1,8 @@
+import { objectKey } from '@kubelab/api';
+import { isGranted } from '@kubelab/api/gateway-rules';
+import { pathPattern } from '@kubelab/api/ingress';
 import type { DeepReadonly } from '@kubelab/client';
 import { parseDuration } from '@kubelab/component-base';
-import { pathPattern } from '../../../core/annotations.ts';
-import { keyOf } from '../../../core/compile.ts';
 import type {
   HeaderChange,
   HttpRules,
@@ -15,7 +16,6 @@ import type {
 } from '../../../core/routes.ts';
 import { targetsOf } from '../../../core/services.ts';
 import type { BackendSources } from './backend-tls.ts';
-import { isGranted } from './sources.ts';
 import {
   type BackendReference,
   type Condition,
@@ -77,7 +77,7 @@ export function compileRoute(
       }
       const options = optionsOf(rule, kind === 'GRPCRoute');
       const http = { ...shared, ...matchRules(match) };
-      return [{ ingress: keyOf(route), path, upstream: NOWHERE, options, http }];
+      return [{ ingress: objectKey(route), path, upstream: NOWHERE, options, http }];
     });
   });
   const nowhere = { backends: [], mirrors: [], redirect: undefined };

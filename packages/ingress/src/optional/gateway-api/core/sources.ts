@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type ConfigMap, labelSelectorMatcher, type Secret } from '@kubelab/api';
+import { GATEWAY_CONTROLLER } from '@kubelab/api/gateway-rules';
 import type { DeepReadonly } from '@kubelab/client';
 import { attempt } from '@kubelab/component-base';
 import type { AddressRequest, Assignment } from '../../../core/address-service.ts';
@@ -9,18 +10,13 @@ import {
   type BackendTlsPolicy,
   type Gateway,
   type GatewayClass,
-  GROUP,
   type GrpcRoute,
   type HttpRoute,
   type ListenerSet,
-  type ObjectReference,
   type ReferenceGrant,
   type RouteKind,
   type StreamRoute,
 } from './types.ts';
-
-/** The `spec.controllerName` value of the GatewayClasses that this controller serves. */
-export const GATEWAY_CONTROLLER = 'kubelab.io/gateway';
 
 /** The current state of the Kubernetes objects that the Gateway controller reads. */
 export interface GatewaySources extends ServiceSources {
@@ -47,29 +43,6 @@ export function isOurClass(gatewayClass: DeepReadonly<GatewayClass>): boolean {
 export function ourGateways({ classes, gateways }: Pick<GatewaySources, 'classes' | 'gateways'>) {
   const names = new Set(classes.filter(isOurClass).map(({ metadata }) => metadata.name));
   return gateways.filter(({ spec }) => names.has(spec.gatewayClassName));
-}
-
-/**
- * Reports whether an object may reference another object. References within a namespace are always allowed, and cross-namespace references
- * require a ReferenceGrant.
- */
-export function isGranted(
-  grants: GatewaySources['grants'],
-  from: { readonly kind: string; readonly namespace: string },
-  to: Required<ObjectReference>,
-): boolean {
-  if (from.namespace === to.namespace) return true;
-  return grants.some(
-    ({ metadata, spec }) =>
-      metadata.namespace === to.namespace &&
-      spec.from.some(
-        ({ group, kind, namespace }) => group === GROUP && kind === from.kind && namespace === from.namespace,
-      ) &&
-      spec.to.some(
-        ({ group, kind, name }) =>
-          group === to.group && kind === to.kind && (name === undefined || name === '' || name === to.name),
-      ),
-  );
 }
 
 /** Returns the CA certificates in a ConfigMap's `ca.crt`, or undefined if it contains none. */

@@ -1,0 +1,35 @@
+/** Decides which controller serves an Ingress. */
+import type { Ingress, IngressClass } from '../../generated/kinds.ts';
+import { isBuiltInClass } from '../../helpers/addons.ts';
+import type { DeepReadonly } from '../../helpers/deep-readonly.ts';
+
+export type AnyIngress = DeepReadonly<Ingress>;
+type AnyClass = DeepReadonly<IngressClass>;
+
+export const IS_DEFAULT_CLASS = 'ingressclass.kubernetes.io/is-default-class';
+
+export function classNameOf({ metadata, spec }: AnyIngress): string | undefined {
+  return spec.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'];
+}
+
+/** Whether the Ingress has the class that most tutorials use, for which the rules of ingress-nginx apply. */
+export function isNginx(ingress: AnyIngress): boolean {
+  return classNameOf(ingress) === 'nginx';
+}
+
+/**
+ * Returns the class that the Ingress names, or the default classes if it names none. The built-in classes
+ * stand in for `nginx` as long as no IngressClass has that name.
+ */
+export function classesServing(ingress: AnyIngress, classes: readonly AnyClass[]): AnyClass[] {
+  const name = classNameOf(ingress);
+  const found = classes.filter(({ metadata }) =>
+    name === undefined ? metadata.annotations?.[IS_DEFAULT_CLASS] === 'true' : metadata.name === name,
+  );
+  return found.length === 0 && isNginx(ingress) ? classes.filter(isBuiltInClass) : found;
+}
+
+/** Whether the built-in controller serves the Ingress. */
+export function isOurs(ingress: AnyIngress, classes: readonly AnyClass[]): boolean {
+  return classesServing(ingress, classes).some(isBuiltInClass);
+}

@@ -1,0 +1,6 @@
+/** What the built-in ingress controller makes of an Ingress. The controller and `why` both use these rules. */
+export * from './annotations.ts';
+export * from './class.ts';
+export * from './conflicts.ts';
+export * from './notices.ts';
+export * from './unsupported.ts';
