@@ -1,9 +1,10 @@
 /** The certificates and TLS settings of the listeners. Certificate files are reloaded when they change. */
 import { constants, X509Certificate } from 'node:crypto';
-import { mkdirSync, readFileSync, unwatchFile, watchFile, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, unwatchFile, watchFile } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createSecureContext, getCiphers, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { type ComponentContext, errorMessage, UsageError } from '@kubelab/component-base';
+import { replaceFileSync } from '@kubelab/component-base/durable-files';
 import { addressAt, parseIp, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import type { ApiServerFlags } from './flags.ts';
@@ -68,8 +69,8 @@ export async function ensureServingFiles(flags: ApiServerFlags, nowMs: number): 
   const authority = await createAuthority('kube-apiserver-ca', nowMs);
   const { cert, key } = await issueCertificate(authority, request, nowMs);
   mkdirSync(dirname(files.cert), { recursive: true });
-  writeFileSync(files.key, key, { mode: 0o600 });
-  writeFileSync(files.cert, cert + authority.cert);
+  replaceFileSync(files.key, key, { mode: 0o600 });
+  replaceFileSync(files.cert, cert + authority.cert);
 }
 
 /** Reads the files that the flags name. `paths` lists them. */

@@ -12,9 +12,9 @@ import { asCalled } from './terminal.ts';
 
 /** Runs a command or one of the lab's programs. Exit codes: 0 for success, 1 for a failure, 2 for a usage error. */
 export async function main(argv: readonly string[]): Promise<number> {
-  outliveReaders();
-  leaveNodeEngine();
   const [name = '', ...rest] = argv;
+  if (!COMPONENTS.includes(name)) outliveReaders();
+  leaveNodeEngine();
   const [topic = ''] = rest;
   if (name === 'help' && (Object.hasOwn(COMMANDS, topic) || COMPONENTS.includes(topic)))
     return await main([topic, '--help']);

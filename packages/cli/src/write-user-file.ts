@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { lstatSync } from 'node:fs';
-import { appendFile, chmod, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { appendFile, chmod, realpath, rm, stat, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { renameDurably } from '@kubelab/component-base/durable-files';
 import { expecting, ifMissing, naming } from '@kubelab/component-base/errors';
 
 /**
@@ -25,7 +26,7 @@ export async function writeUserFile(
   try {
     await writeFile(unfinished, text, { flag: 'wx', mode: 0o600, flush: true }).catch(naming(path));
     await prepare?.(unfinished);
-    await rename(unfinished, target).catch(async (error: NodeJS.ErrnoException) => {
+    await renameDurably(unfinished, target).catch(async (error: NodeJS.ErrnoException) => {
       if (error.code !== 'EBUSY') throw error;
       // The mounted file may belong to another user, and only the owner can change its mode.
       await chmod(target, (await stat(unfinished)).mode).catch(expecting('EPERM', 'ENOTSUP'));

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -49,4 +50,22 @@ test('an error in a value from the configuration file names the file and the key
   assert.equal(errorOf({ mod: 'a' }), 'FILE: unknown key "mod"');
   assert.equal(errorOf({ key: '/no/such' }), 'FILE: key: open /no/such: no such file or directory');
   assert.equal(errorOf({ v: 1 }, '--v=x'), 'invalid argument "x" for "--v" flag: must be a number');
+});
+
+test('a component survives warnings that it cannot print, because the disk is full', {
+  skip: !existsSync('/dev/full'),
+}, async () => {
+  const program = `
+    import { setTimeout } from 'node:timers/promises';
+    import { runComponent } from ${JSON.stringify(import.meta.resolve('./component.ts'))};
+    await runComponent({ name: 'x', summary: '', flags: {}, start() {} }, []);
+    for (const text of ['a', 'b', 'c']) await setTimeout(1, process.emitWarning(text));
+    process.exit(7);`;
+  await using full = await open('/dev/full', 'w');
+
+  const { status } = spawnSync(process.execPath, ['--input-type=module', '-e', program], {
+    stdio: ['ignore', full.fd, full.fd],
+  });
+
+  assert.equal(status, 7);
 });

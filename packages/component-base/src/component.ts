@@ -3,7 +3,7 @@ import { flushCompileCache } from 'node:module';
 import { setImmediate } from 'node:timers/promises';
 import { isInternalError } from './assert.ts';
 import { followCutFile } from './cut-off.ts';
-import { attempt, errorMessage } from './errors.ts';
+import { attempt, errorMessage, harmless } from './errors.ts';
 import { type FlagSpecs, UsageError } from './flags.ts';
 import { inGoWording } from './go-wording.ts';
 import { messageWithCause } from './log.ts';
@@ -23,6 +23,10 @@ export async function runComponent<const S extends FlagSpecs>(
   member: ComponentOptions<S>,
   argv: readonly string[],
 ): Promise<void> {
+  // Node.js prints its warnings through these streams, and a full disk or a closed pipe must not stop a component.
+  for (const stream of [process.stdout, process.stderr])
+    stream.on('error', harmless('only the output is lost'));
+
   const fatal = (msg: string, err?: unknown): never => {
     log.error(msg, { err });
     process.exit(1);

@@ -5,9 +5,9 @@
  * is renamed without the first is often empty after a power failure.
  */
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { expecting, harmless, naming } from './errors.ts';
+import { expecting, harmless, ifMissing, naming } from './errors.ts';
 import { realRandom } from './real-random.ts';
 
 type Content = string | Uint8Array | AsyncIterable<string | Uint8Array>;
@@ -26,12 +26,18 @@ export function targetOfDraft(name: string): string {
 /**
  * Creates or replaces a file atomically and durably. A crash, a full disk or a stream that fails leaves the old
  * content. Of concurrent writers, the last one wins.
+ *
+ * `isDurable: false` skips the syncs, for a file that may be lost, or empty, after a power failure.
  */
-export async function replaceFile(path: string, content: Content, { mode = 0o666 } = {}): Promise<void> {
+export async function replaceFile(
+  path: string,
+  content: Content,
+  { mode = 0o666, isDurable = true } = {},
+): Promise<void> {
   const draft = draftOf(path);
   try {
-    await writeFile(draft, content, { mode, flush: true });
-    await renameDurably(draft, path);
+    await writeFile(draft, content, { mode, flush: isDurable });
+    await (isDurable ? renameDurably : rename)(draft, path);
   } catch (error) {
     await rm(draft, { force: true }).catch(harmless('the first error is reported'));
     naming(path)(error);
@@ -39,7 +45,7 @@ export async function replaceFile(path: string, content: Content, { mode = 0o666
 }
 
 /** Like `replaceFile`, for callers that must not be interleaved. */
-export function replaceFileSync(path: string, content: string, { mode = 0o666 } = {}): void {
+export function replaceFileSync(path: string, content: string | Uint8Array, { mode = 0o666 } = {}): void {
   const draft = draftOf(path);
   try {
     writeFileSync(draft, content, { mode, flush: true });
@@ -55,6 +61,26 @@ export function replaceFileSync(path: string, content: string, { mode = 0o666 } 
   } catch (error) {
     ifUnsyncable(error);
   }
+}
+
+/**
+ * Reads a JSON file that kubelab can recreate. An empty file counts as missing, because that is what a power
+ * failure leaves of a file that was not synced. Any other damage is an error that names the file.
+ */
+export async function readJsonFile<T>(path: string): Promise<T | undefined> {
+  const text = (await readFile(path, 'utf8').catch(naming(path)).catch(ifMissing)) ?? '';
+  if (isBlank(text)) return undefined;
+
+  try {
+    return JSON.parse(text) as T;
+  } catch (cause) {
+    throw new Error(`${path} is damaged: delete it, and kubelab recreates it`, { cause });
+  }
+}
+
+/** Reports whether a file has lost its content. Some file systems keep its length, and fill it with zeroes. */
+export function isBlank(text: string): boolean {
+  return text === '\0'.repeat(text.length);
 }
 
 /**

@@ -1,9 +1,9 @@
 import { closeSync, constants, openSync, write, writeSync } from 'node:fs';
-import { type FileHandle, mkdir, open, readdir, readFile, rename } from 'node:fs/promises';
+import { type FileHandle, open, readdir, readFile, rename } from 'node:fs/promises';
 import { BlockWriter } from './block-writer.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { AdaptiveWait } from './adaptive-wait.ts';
-import { syncFolder } from './durable-files.ts';
+import { makeFolder, syncFolder } from './durable-files.ts';
 import { ifMissing } from './errors.ts';
 import { removeTree } from './remove-tree.ts';
 
@@ -24,9 +24,7 @@ export const realDisk: Disk = {
   },
   readFile: (path) => readFile(path).catch(ifMissing),
   list: async (path) => (await readdir(path).catch(ifMissing))?.sort() ?? [],
-  async makeFolder(path) {
-    await mkdir(path, { recursive: true, mode: 0o700 });
-  },
+  makeFolder: (path) => makeFolder(path, { mode: 0o700 }),
   rename,
   remove: removeTree,
   syncFolder,

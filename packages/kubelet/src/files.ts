@@ -1,5 +1,6 @@
-import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { replaceFile } from '@kubelab/component-base/durable-files';
 import { expecting, harmless, ifMissing } from '@kubelab/component-base/errors';
 
 /** Lists a folder. A folder that does not exist is empty, but one that cannot be read is an error. */
@@ -27,8 +28,7 @@ const replacements = new Map<string, Promise<void>>();
 export function writeState(path: string, text: string, mode = 0o600): Promise<void> {
   const replace = async () => {
     await mkdir(dirname(path), { recursive: true });
-    await writeFile(`${path}.new`, text, { mode, flush: true });
-    await rename(`${path}.new`, path);
+    await replaceFile(path, text, { mode });
   };
   const done =
     replacements.get(path)?.catch(harmless('the previous caller got the error')).then(replace) ?? replace();

@@ -2,9 +2,10 @@
  * The files that the CLI and the tutor process share. They store the learner's progress, the trusted lessons, and the position in the
  * current lesson. Each update reads and writes its file synchronously, so that neither process overwrites the file with stale data.
  */
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt, errorMessage, hasCode } from '@kubelab/component-base';
+import { replaceFileSync } from '@kubelab/component-base/durable-files';
 import { decodeText } from '@kubelab/component-base/text';
 import { type LabFolder, labHome } from '@kubelab/lab';
 import { NO_PROGRESS, type Progress, PROGRESS_VERSION } from './core/progress.ts';
@@ -102,12 +103,9 @@ function damaged(path: string): Error {
 
 function writeJson(path: string, value: object): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  const draft = `${path}.${process.pid}`;
   try {
-    writeFileSync(draft, `${JSON.stringify(value, undefined, 2)}\n`, { flush: true });
-    renameSync(draft, path);
+    replaceFileSync(path, `${JSON.stringify(value, undefined, 2)}\n`);
   } catch (error) {
-    rmSync(draft, { force: true });
     throw new Error(`cannot write ${path}: ${errorMessage(error)}`, { cause: error });
   }
 }

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { addReferencePlugins, STANDARD_CNI } from './cni-folders.ts';
+import { addReferencePlugins, forgetSandboxes, STANDARD_CNI } from './cni-folders.ts';
 import { bridgeFiles, networkConfig } from './containerd.ts';
+import { writeFiles } from './files.ts';
 
 test("reference plugins are copied if installed, and never replace the user's", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
@@ -19,6 +21,25 @@ test("reference plugins are copied if installed, and never replace the user's", 
   await addReferencePlugins(own, [join(folder, 'missing'), installed]);
   assert.deepEqual(await readdir(own), ['bridge', 'loopback', 'portmap']);
   assert.equal(await readFile(join(own, 'portmap'), 'utf8'), 'own');
+
+  for (const remains of ['', 'inst']) {
+    await writeFile(join(own, 'bridge'), remains);
+    await addReferencePlugins(own, [installed]);
+    assert.equal(await readFile(join(own, 'bridge'), 'utf8'), 'installed');
+  }
+});
+
+test("a node forgets the results and leases of its last boot, and other plugins' empty files", async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const kept = { 'flannel/whole': '{}', 'networks/a/last_reserved_ip.0': '10.0.0.2' };
+  const stale = { 'results/kubelab-1-eth0': '{}', 'networks/a/10.0.0.2': '1', 'flannel/empty': '' };
+  await writeFiles(folder, { ...kept, ...stale });
+
+  await forgetSandboxes(folder);
+
+  const left = Object.keys({ ...kept, ...stale }).filter((path) => existsSync(join(folder, path)));
+  assert.deepEqual(left, Object.keys(kept));
 });
 
 test('the network file keeps chained plugins and follows the pod CIDR, and a damaged one is replaced', async () => {

@@ -1,10 +1,10 @@
 /** Provides the standard CNI folders, from which containerd and CRI-O read the network configuration. */
 import { constants, existsSync } from 'node:fs';
-import { chmod, copyFile, mkdir, readFile, rename } from 'node:fs/promises';
-import { join } from 'node:path';
+import { chmod, copyFile, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { errorMessage, type Logger } from '@kubelab/component-base';
-import { pathExists } from '@kubelab/component-base/path-exists';
+import { ifMissing } from '@kubelab/component-base/errors';
 import { mountsWithin } from '@kubelab/component-base/remove-tree';
 import { bind } from './prepare.ts';
 
@@ -31,6 +31,7 @@ const PACKAGE_FOLDERS = [STANDARD_CNI.programs, '/usr/lib/cni', '/usr/libexec/cn
  */
 export async function mountCniFolders(dataDir: string, log?: Logger): Promise<CniFolders> {
   await addReferencePlugins(join(dataDir, 'cni/bin'));
+  await forgetSandboxes(join(dataDir, 'cni/state'));
 
   const mountInfo = await readFile('/proc/self/mountinfo', 'utf8');
   const mount = async (name: string, target: string, parent: string) => {
@@ -56,6 +57,21 @@ export async function mountCniFolders(dataDir: string, log?: Logger): Promise<Cn
   return { programs, config };
 }
 
+/** The cached results of the CNI library, and the addresses that the plugin host-local has leased. */
+const SANDBOX_STATE = /^results\/|^networks\/[^/]+\/(?!last_reserved_ip)/;
+
+/**
+ * Deletes the CNI state of the sandboxes of the node's last boot, whose network namespaces no longer exist. These
+ * files are not synced, and one that a power failure has left empty makes every removal of its sandbox fail.
+ */
+export async function forgetSandboxes(folder: string): Promise<void> {
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch(ifMissing);
+  for (const entry of entries?.filter((each) => each.isFile()) ?? []) {
+    const path = join(entry.parentPath, entry.name);
+    if (SANDBOX_STATE.test(relative(folder, path)) || (await stat(path)).size === 0) await rm(path);
+  }
+}
+
 /** Copies the reference plugins that are installed, without replacing any that the user has put there. */
 export async function addReferencePlugins(folder: string, sources = PACKAGE_FOLDERS): Promise<void> {
   await mkdir(folder, { recursive: true });
@@ -64,11 +80,19 @@ export async function addReferencePlugins(folder: string, sources = PACKAGE_FOLD
     const fallback = name === 'loopback' ? BRIDGE_PLUGIN : undefined;
     const source = sources.map((each) => join(each, name)).find(existsSync) ?? fallback;
     const target = join(folder, name);
-    if (source === undefined || pathExists(target)) continue;
+    if (source === undefined || !(await needsCopy(source, target))) continue;
 
-    // Rename the finished copy, so that a node that is killed now does not keep a truncated program.
-    await copyFile(source, `${target}.new`, constants.COPYFILE_FICLONE);
-    await chmod(`${target}.new`, 0o755);
-    await rename(`${target}.new`, target);
+    await rm(target, { force: true });
+    await copyFile(source, target, constants.COPYFILE_FICLONE);
+    await chmod(target, 0o755);
   }
+}
+
+/** Reports whether the target is missing, or is the start of a copy that a kill or a power failure has cut short. */
+async function needsCopy(source: string, target: string): Promise<boolean> {
+  const found = await stat(target).catch(ifMissing);
+  if (found === undefined) return true;
+  if (found.size >= (await stat(source)).size) return false;
+
+  return (await readFile(source)).indexOf(await readFile(target)) === 0;
 }

@@ -1,22 +1,12 @@
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { constants, existsSync } from 'node:fs';
-import {
-  access,
-  mkdir,
-  readdir,
-  readFile,
-  readlink,
-  rename,
-  rm,
-  stat,
-  symlink,
-  writeFile,
-} from 'node:fs/promises';
+import { access, mkdir, readdir, readFile, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { LAB_VOLUMES_DIR } from '@kubelab/api/storage-class';
 import { errorMessage, type Logger } from '@kubelab/component-base';
+import { isBlank, replaceFile } from '@kubelab/component-base/durable-files';
 import { expecting, harmless, ifMissing } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
@@ -127,7 +117,8 @@ export async function chooseIptables(): Promise<void> {
  */
 export async function ownMachineId(dataDir: string): Promise<string> {
   const path = join(dataDir, 'machine-id');
-  if (!pathExists(path)) await writeFile(path, `${randomBytes(16).toString('hex')}\n`);
+  if (isBlank((await readFile(path, 'utf8').catch(ifMissing)) ?? ''))
+    await replaceFile(path, `${randomBytes(16).toString('hex')}\n`);
   return path;
 }
 
@@ -146,13 +137,12 @@ export async function copyAdminKubeconfig(
   const isLink = (await readlink(own).catch(expecting('ENOENT', 'EINVAL'))) === admin;
   if (isLink || !existsSync(dirname(own))) {
     await mkdir(dirname(own), { recursive: true });
-    await writeFile(`${own}.new`, fresh, { mode: 0o600 });
-    return await rename(`${own}.new`, own);
+    return await replaceFile(own, fresh, { mode: 0o600 });
   }
 
   const text = await readFile(own, 'utf8').catch(ifMissing);
   const renewed = text && (await renewedKubeconfig(text, fresh));
-  if (renewed && renewed !== text) await writeFile(own, renewed);
+  if (renewed && renewed !== text) await writeFile(own, renewed, { flush: true });
 }
 
 /** Links the folders of the built-in storage classes to the paths that their PersistentVolumes show. */

@@ -1,8 +1,9 @@
-import { X509Certificate } from 'node:crypto';
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { basename, dirname, join } from 'node:path';
-import { attempt } from '@kubelab/component-base';
+import { dirname, join } from 'node:path';
+import { attempt, oncePer } from '@kubelab/component-base';
+import { isBlank, replaceFileSync, syncFiles } from '@kubelab/component-base/durable-files';
 import { decodeText } from '@kubelab/component-base/text';
 import {
   type CertificateRequest,
@@ -65,6 +66,8 @@ export interface PkiMember {
 export interface PkiExpiry {
   readonly leavesMs: number;
   readonly authoritiesMs: number;
+  /** The path of a damaged certificate, if there is one. It counts as expired. */
+  readonly damaged?: string;
 }
 
 /** The groups of kubeadm's two administrators. The first gets its permissions from RBAC, and the second bypasses authorization. */
@@ -83,6 +86,9 @@ export const RENEW_BEFORE_MS = 90 * 86_400_000;
  *
  * PKI-1: a private key is readable only by its owner (0600). PKI-2: CA keys stay in `pki/`, except the one that the controller manager
  * signs with.
+ *
+ * PKI-3: `pki/` and `kubeconfig` are durable when this returns. The many files in `members/` are not synced,
+ * because each start issues a new certificate in place of one that is empty or damaged.
  */
 export async function ensureLabPki(folder: string, plan: PkiPlan, nowMs: number): Promise<boolean> {
   const store = new PkiFolder(folder, nowMs, 'renew');
@@ -121,6 +127,9 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
   const etcdCa = await store.authority('pki/etcd/ca', 'etcd-ca');
   const frontProxyCa = await store.authority('pki/front-proxy-ca', 'front-proxy-ca');
   const serviceAccount = await store.serviceAccountKeys(plan.tokenKey);
+  // The CAs must be on disk before anything that they have signed.
+  await store.sync();
+
   const admin = await store.pair('pki/admin', ca, asClient('kubernetes-admin', 'system:masters'));
   // The lab's supervisor uses this certificate to publish the lab's components as pods in the API.
   const members = await store.pair('pki/members', ca, asClient('kubelab:members'));
@@ -233,6 +242,7 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
   // Wait for all members before throwing, so that nothing is still writing when the caller tries again.
   await Promise.allSettled(visits);
   await Promise.all(visits);
+  await store.sync();
 }
 
 function asClient(commonName: string, ...organizations: string[]): CertificateRequest {
@@ -256,17 +266,32 @@ function asServer(
   };
 }
 
+/** Returns the parsed certificate, unless it or the key is damaged, or they do not belong together. */
+function certificateOf({ cert, key }: KeyPair): X509Certificate | undefined {
+  return attempt(() => {
+    const certificate = new X509Certificate(cert);
+    return certificate.checkPrivateKey(createPrivateKey(key)) ? certificate : undefined;
+  });
+}
+
+const issuerOf = oncePer(certificateOf);
+
 type Mode = 'read' | 'complete' | 'renew' | 'addresses';
 
 /** Creates the missing PKI files in a folder. It uses synchronous I/O, so that a large lab does not open thousands of files at once. */
 class PkiFolder {
   /** The earliest expiry among the existing certificates, before any renewal. */
-  readonly expiry = { leavesMs: Number.POSITIVE_INFINITY, authoritiesMs: Number.POSITIVE_INFINITY };
+  readonly expiry: { -readonly [K in keyof PkiExpiry]: PkiExpiry[K] } = {
+    leavesMs: Infinity,
+    authoritiesMs: Infinity,
+  };
   hasAddedAddresses = false;
   readonly #folder: string;
   readonly #nowMs: number;
   readonly #mode: Mode;
   readonly #createsFiles: boolean;
+  readonly #unsynced = new Set<string>();
+  #hasNewClusterCa = false;
 
   constructor(folder: string, nowMs: number, mode: Mode) {
     this.#mode = mode;
@@ -275,14 +300,22 @@ class PkiFolder {
     this.#nowMs = nowMs;
   }
 
-  authority(path: string, commonName: string): Promise<KeyPair> {
-    return this.#keyPair(path, 'authoritiesMs', () => createAuthority(commonName, this.#nowMs));
+  async authority(path: string, commonName: string): Promise<KeyPair> {
+    const found = this.#readPair(path);
+    if (found === undefined) {
+      this.#hasNewClusterCa ||= path === 'pki/ca';
+      return this.#create(path, () => createAuthority(commonName, this.#nowMs));
+    }
+
+    const certificate = certificateOf(found) ?? this.#rejectDamaged(`${path}.crt`, `${path}.key`);
+    this.expiry.authoritiesMs = Math.min(this.expiry.authoritiesMs, certificate.validToDate.getTime());
+    return found;
   }
 
   async pair(path: string, authority: KeyPair, request: CertificateRequest): Promise<KeyPair> {
-    const pair = await this.#keyPair(path, 'leavesMs', () =>
-      issueCertificate(authority, request, this.#nowMs),
-    );
+    const pair =
+      this.#keptLeaf(path, authority) ??
+      (await this.#create(path, () => issueCertificate(authority, request, this.#nowMs)));
     const old = this.#mode === 'addresses' ? attempt(() => new X509Certificate(pair.cert)) : undefined;
     if (old === undefined) return pair;
     const names = old.subjectAltName?.split(', ') ?? [];
@@ -298,8 +331,12 @@ class PkiFolder {
   async serviceAccountKeys(
     type: PkiPlan['tokenKey'],
   ): Promise<{ readonly privateKey: string; readonly publicKey: string }> {
-    const [privateKey, publicKey] = await Promise.all([this.#read('pki/sa.key'), this.#read('pki/sa.pub')]);
-    if (privateKey !== undefined && publicKey !== undefined) return { privateKey, publicKey };
+    const [privateKey, publicKey] = [this.#read('pki/sa.key'), this.#read('pki/sa.pub')];
+    if (privateKey !== undefined && publicKey !== undefined) {
+      const isValid = attempt(() => createPrivateKey(privateKey) && createPublicKey(publicKey)) !== undefined;
+      return isValid ? { privateKey, publicKey } : this.#rejectDamaged('pki/sa.key', 'pki/sa.pub');
+    }
+
     const made = await createServiceAccountKeys(type);
     await this.file('pki/sa.key', made.privateKey);
     await this.file('pki/sa.pub', made.publicKey);
@@ -308,7 +345,7 @@ class PkiFolder {
 
   async file(path: string, text: string): Promise<void> {
     // An unchanged file is left alone, because a failed write would truncate it while the lab uses it.
-    if (this.#createsFiles && (await this.#read(path)) !== text) this.#write(path, text);
+    if (this.#createsFiles && this.#read(path) !== text) this.#write(path, text);
   }
 
   /** The user may have edited this file, so only its credentials and the lab's address are kept up to date. */
@@ -316,51 +353,79 @@ class PkiFolder {
     if (!this.#createsFiles) return;
     const bytes = this.#readBytes('kubeconfig') ?? Buffer.alloc(0);
     const text = attempt(() => decodeText(bytes, 'kubeconfig')) ?? bytes.toString();
-    const isKubeconfig = /\b(clusters|contexts|users)\b/.test(text);
-    if (!isKubeconfig && text !== '') this.#write(`pki/kubeconfig.damaged-${this.#nowMs}`, bytes);
+    // A kubeconfig that trusts a lost CA is of no use either.
+    const isKubeconfig = /\b(clusters|contexts|users)\b/.test(text) && !this.#hasNewClusterCa;
+    if (!isKubeconfig && !isBlank(text)) this.#write(`pki/kubeconfig.damaged-${this.#nowMs}`, bytes);
 
     // Earlier versions did not record the address. If their file has only one, that is the lab's.
     const addresses: readonly string[] = text.match(SERVER_URL) ?? [];
-    const former = (await this.#read('pki/server-url')) ?? (addresses.length === 1 ? addresses[0] : server);
+    const former = this.#read('pki/server-url') ?? (addresses.length === 1 ? addresses[0] : server);
     const moved = text.replaceAll(SERVER_URL, (url) => (url === former ? server : url));
     const updated = isKubeconfig ? withRenewedCredentials(moved, fresh) : fresh;
     if (updated !== text) this.#write('kubeconfig', updated);
     await this.file('pki/server-url', server);
   }
 
+  /** Makes the new files durable. Syncing them together is much faster than one by one. */
+  async sync(): Promise<void> {
+    await syncFiles(this.#unsynced);
+    this.#unsynced.clear();
+  }
+
   #write(path: string, text: string | Buffer): void {
     const target = join(this.#folder, path);
     mkdirSync(dirname(target), { recursive: true, mode: 0o700 });
     // The files in `members/` are written in place, because they may be mounted, and the next start repairs them.
-    // The others are replaced atomically, because a truncated CA or the user's edits could not be restored.
-    const draft = path.startsWith('members/')
-      ? target
-      : join(this.#folder, 'pki', `${basename(path)}.${process.pid}`);
-    writeFileSync(draft, text, { mode: 0o600 });
-    if (draft !== target) renameSync(draft, target);
+    if (path.startsWith('members/')) return writeFileSync(target, text, { mode: 0o600 });
+    // An existing file is replaced atomically, because the user's edits could not be restored.
+    if (this.#read(path) !== undefined) return replaceFileSync(target, text, { mode: 0o600 });
+
+    writeFileSync(target, text, { mode: 0o600 });
+    this.#unsynced.add(target).add(dirname(target));
   }
 
-  async #keyPair(path: string, group: keyof PkiExpiry, make: () => Promise<KeyPair>): Promise<KeyPair> {
-    const [cert, key] = await Promise.all([this.#read(`${path}.crt`), this.#read(`${path}.key`)]);
-    if (cert !== undefined && key !== undefined) {
-      // A damaged certificate counts as expired.
-      const endMs = attempt(() => new X509Certificate(cert).validToDate.getTime()) ?? 0;
-      this.expiry[group] = Math.min(this.expiry[group], endMs);
-      const isKept = this.#mode === 'complete' ? endMs > 0 : endMs - this.#nowMs >= RENEW_BEFORE_MS;
-      if (group === 'authoritiesMs' || isKept) return { cert, key };
-    }
+  /** Returns the existing certificate and key, unless they have to be replaced. */
+  #keptLeaf(path: string, authority: KeyPair): KeyPair | undefined {
+    const found = this.#readPair(path);
+    if (found === undefined) return undefined;
+
+    // A certificate that is damaged, or is from a lost CA, counts as expired.
+    const [certificate, issuer] = [certificateOf(found), issuerOf(authority)];
+    const endMs = issuer && certificate?.checkIssued(issuer) ? certificate.validToDate.getTime() : 0;
+    this.expiry.leavesMs = Math.min(this.expiry.leavesMs, endMs);
+    if (endMs === 0) this.expiry.damaged ??= join(this.#folder, `${path}.crt`);
+
+    const isKept = this.#mode === 'renew' ? endMs - this.#nowMs >= RENEW_BEFORE_MS : endMs > 0;
+    return isKept ? found : undefined;
+  }
+
+  /** A new CA or signing key would invalidate the credentials that users have, so that is left to the user. */
+  #rejectDamaged(...paths: readonly string[]): never {
+    throw new Error(
+      `${paths.map((path) => join(this.#folder, path)).join(' or ')} is damaged: restore both files, or delete ` +
+        'them and run "kubelab start", which keeps the data of the lab and replaces its credentials',
+    );
+  }
+
+  async #create(path: string, make: () => Promise<KeyPair>): Promise<KeyPair> {
     return this.#createsFiles ? this.#store(path, await make()) : { cert: '', key: '' };
   }
 
   #store(path: string, made: KeyPair): KeyPair {
-    // Write the certificate after the key. If the renewal is interrupted, the old certificate remains, so the renewal runs again.
     this.#write(`${path}.key`, made.key);
     this.#write(`${path}.crt`, made.cert);
     return made;
   }
 
-  async #read(path: string): Promise<string | undefined> {
-    return this.#readBytes(path)?.toString();
+  #readPair(path: string): KeyPair | undefined {
+    const [cert, key] = [this.#read(`${path}.crt`), this.#read(`${path}.key`)];
+    return cert === undefined || key === undefined ? undefined : { cert, key };
+  }
+
+  /** A file that a power failure has left empty counts as missing. */
+  #read(path: string): string | undefined {
+    const text = this.#readBytes(path)?.toString() ?? '';
+    return isBlank(text) ? undefined : text;
   }
 
   #readBytes(path: string): Buffer | undefined {

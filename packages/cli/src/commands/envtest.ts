@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, UsageError } from '@kubelab/component-base';
+import { replaceFile } from '@kubelab/component-base/durable-files';
 import { shellQuote } from '@kubelab/component-base/shell-quote';
 import { bundleMembers, findProgram } from '@kubelab/lab/processes';
 import { kubelabCommand } from '@kubelab/lab/self';
@@ -73,11 +74,8 @@ async function writeScripts(scripts: Readonly<Record<string, string>>): Promise<
   const folder = join(userCache(), 'envtest', hash.slice(0, 12));
   try {
     await mkdir(folder, { recursive: true });
-    for (const [name, script] of Object.entries(scripts)) {
-      const fresh = join(folder, `.${name}.${process.pid}`);
-      await writeFile(fresh, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-      await rename(fresh, join(folder, name));
-    }
+    for (const [name, script] of Object.entries(scripts))
+      await replaceFile(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   } catch (cause) {
     throw new Error(`${errorMessage(cause)}; set XDG_CACHE_HOME to use another folder`, { cause });
   }

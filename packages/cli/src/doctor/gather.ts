@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { harmless } from '@kubelab/component-base/errors';
+import { errorMessage, harmless } from '@kubelab/component-base/errors';
 import { splitList } from '@kubelab/component-base/ip';
 import type { LabFolder } from '@kubelab/lab';
 import {
@@ -73,9 +73,8 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
   const proxies = Object.entries(process.env).flatMap(([name, value]) =>
     PROXY_VARIABLES.includes(name) && value ? [[name, value] as const] : [],
   );
-  const expiry =
-    plan &&
-    (await pkiExpiry({ folder, plan }).catch(harmless('the machine is checked even if the lab is damaged')));
+  // The machine is checked even if the lab is damaged.
+  const expiry = plan && (await pkiExpiry({ folder, plan }).catch(errorMessage));
   return {
     host: THIS_HOST,
     home,
@@ -100,10 +99,15 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
     selinux: enforces === '' ? undefined : enforces === '1' ? 'enforcing' : 'permissive',
     proxies: Object.fromEntries(proxies),
     proxyFiles: await readProxyFiles(plan),
-    certificatesLeft: expiry && {
-      leavesMs: expiry.leavesMs - Date.now(),
-      authoritiesMs: expiry.authoritiesMs - Date.now(),
-    },
+    certificateDamage:
+      typeof expiry === 'string' ? expiry : expiry?.damaged && `${expiry.damaged} or its key is damaged`,
+    certificatesLeft:
+      typeof expiry !== 'object'
+        ? undefined
+        : {
+            leavesMs: expiry.leavesMs - Date.now(),
+            authoritiesMs: expiry.authoritiesMs - Date.now(),
+          },
     engineMtu: used && (await mtuOf('bridge')),
     labMtu: used && plan && lab?.managesMembers ? await mtuOf(networkName(plan)) : undefined,
     composeCommand: plan && lab?.managesMembers === false ? composeCommand(plan) : undefined,

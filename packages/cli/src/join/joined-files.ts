@@ -1,7 +1,7 @@
-import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ServiceAccount } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
+import { makeFolder, replaceFile } from '@kubelab/component-base/durable-files';
 import { NODE_ACCOUNTS } from '@kubelab/lab/plan';
 import { kubeconfigText } from '@kubelab/pki/kubeconfig';
 
@@ -24,8 +24,8 @@ export interface JoinedFiles {
  */
 export async function writeJoinedFiles(client: KubeClient, files: JoinedFiles): Promise<void> {
   const { config, server, ca, token } = files;
-  const write = (name: string, text: string) => writeFile(join(config, name), text, { mode: 0o600 });
-  await mkdir(join(config, 'pki'), { recursive: true, mode: 0o700 });
+  const write = (name: string, text: string) => replaceFile(join(config, name), text, { mode: 0o600 });
+  await makeFolder(join(config, 'pki'), { mode: 0o700 });
   await write('pki/ca.crt', ca);
   await write('bootstrap-kubelet.conf', tokenKubeconfig(server, ca, token));
   if (!files.hasContainers) return;

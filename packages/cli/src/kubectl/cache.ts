@@ -1,8 +1,9 @@
 /** Downloads tools with the user's consent, and keeps them in a cache that all labs share. */
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, mkdtempDisposable, rename } from 'node:fs/promises';
+import { chmod, mkdir, mkdtempDisposable } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { harmless, must } from '@kubelab/component-base';
+import { makeFolder, renameDurably, syncFiles } from '@kubelab/component-base/durable-files';
 import { ask } from '../terminal.ts';
 import { userCache } from '../user-folders.ts';
 import { download, unpackEntry } from './download.ts';
@@ -49,8 +50,9 @@ export async function keep(
   const version = await write(join(scratch.path, name));
   if (version === undefined) return undefined;
   const path = cachedPath(name, version, platform);
-  await mkdir(dirname(path), { recursive: true });
-  await rename(join(scratch.path, name), path);
+  await makeFolder(dirname(path));
+  await syncFiles([join(scratch.path, name)]);
+  await renameDurably(join(scratch.path, name), path);
   process.stderr.write(`Saved ${name} ${version} as ${path}\n`);
   return path;
 }

@@ -368,7 +368,7 @@ async function renewCertificates(lab: OpenLab, { warn }: Reporter, membersNowMs:
     await stopPublisher(lab);
     await lab.driver.stopAll(lab);
     await ensurePki(lab, membersNowMs);
-    warn("Renewed the lab's certificates, which had expired or had less than 90 days left.");
+    warn("Renewed the lab's certificates, which had expired, had less than 90 days left or were damaged.");
   }
 
   await refreshKubeconfig(lab, warn).catch((error: unknown) =>

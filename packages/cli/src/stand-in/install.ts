@@ -1,7 +1,8 @@
-import { lstat, mkdir, readFile, rename, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { lstat, mkdir, readFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ifMissing, UsageError } from '@kubelab/component-base';
+import { replaceFile } from '@kubelab/component-base/durable-files';
 import { shellQuote } from '@kubelab/component-base/shell-quote';
 import { findProgram } from '@kubelab/lab/processes';
 import type { Reporter } from '../reporter.ts';
@@ -32,12 +33,7 @@ export async function install(
     );
   await mkdir(directory, { recursive: true });
   // A shell may be reading the old script, so replace it atomically.
-  const fresh = isOurs ? join(directory, `.${tool}.${process.pid}`) : path;
-  await writeFile(fresh, `${headerOf(tool)}exec ${shellQuote(LAUNCHER)} ${tool} "$@"\n`, {
-    flag: 'wx',
-    mode: 0o755,
-  });
-  await rename(fresh, path);
+  await replaceFile(path, `${headerOf(tool)}exec ${shellQuote(LAUNCHER)} ${tool} "$@"\n`, { mode: 0o755 });
   const first = await findProgram(tool);
   const problem = first === undefined ? `${directory} is not in PATH` : `${first} comes first in PATH`;
   if (first === undefined || resolve(first) !== path)

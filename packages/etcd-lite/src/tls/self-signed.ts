@@ -1,6 +1,7 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import { replaceFileSync } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { hostOf } from '../flags/urls.ts';
 
@@ -32,8 +33,8 @@ export async function selfSigned(
     options.nowMs,
   );
   for (const path of [dataDir, folder]) mkdirSync(path, { recursive: true, mode: 0o700 });
-  writeFileSync(files.cert, made.cert);
+  replaceFileSync(files.cert, made.cert);
   // Create the key file with its final mode, so that other users can never read it.
-  writeFileSync(files.key, made.key, { mode: 0o600 });
+  replaceFileSync(files.key, made.key, { mode: 0o600 });
   return files;
 }

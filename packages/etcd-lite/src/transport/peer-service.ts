@@ -62,11 +62,10 @@ export async function receiveSnapshot(
     if (!isWhole || message?.type !== 'snapshot')
       throw new RpcError(StatusCode.ABORTED, 'the snapshot is incomplete');
     await writer.verify();
+    await writer.publish(message.snapshot.metadata);
     isGood = true;
   } finally {
     if (!isGood) await writer.discard();
   }
-  const { index, term } = message.snapshot.metadata;
-  await writer.publish({ index, term });
   options.onMessages([message]);
 }

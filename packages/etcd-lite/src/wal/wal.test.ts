@@ -220,6 +220,21 @@ describe('the write-ahead log', () => {
     assert.deepEqual(await indexes(disk), [1, 2]);
   });
 
+  test('a segment that cannot be allocated on a full disk is closed', async (t) => {
+    const disk = new MemoryDisk();
+    disk.isFull = true;
+    const opening = t.mock.method(disk, 'open');
+    const close = t.mock.fn(() => Promise.resolve());
+    opening.mock.mockImplementation(async (...args) => ({
+      ...(await MemoryDisk.prototype.open.apply(disk, args)),
+      close,
+    }));
+
+    await assert.rejects(open(disk), { code: 'ENOSPC' });
+
+    assert.deepEqual([opening.mock.callCount(), close.mock.callCount()], [1, 1]);
+  });
+
   test('WAL-1 a failed sync fails the append', async () => {
     const disk = await written([entry(1)]);
     const { wal } = await open(disk);

@@ -282,9 +282,12 @@ export function isDiskFull(error: unknown): boolean {
  */
 async function createSpare(disk: Disk, folder: string, segmentBytes: number): Promise<void> {
   const file = await disk.open(join(folder, SPARE_NAME), { create: true, truncate: true });
-  await file.preallocate(segmentBytes);
-  await file.sync();
-  await file.close();
+  try {
+    await file.preallocate(segmentBytes);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
 }
 
 async function takeSpare(disk: Disk, folder: string, segment: SegmentName): Promise<DiskFile> {

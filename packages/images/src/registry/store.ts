@@ -1,9 +1,10 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
-import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { makeFolder, renameDurably, replaceFile, targetOfDraft } from '@kubelab/component-base/durable-files';
 import { ifMissing } from '@kubelab/component-base/errors';
 import { freeChunks } from '@kubelab/component-base/free-chunks';
 
@@ -69,8 +70,8 @@ export class RegistryStore {
       await rm(path, { force: true });
       return false;
     }
-    await mkdir(dirname(this.#blob(digest)), { recursive: true });
-    await rename(path, this.#blob(digest));
+    await makeFolder(dirname(this.#blob(digest)));
+    await renameDurably(path, this.#blob(digest));
     return true;
   }
 
@@ -83,14 +84,13 @@ export class RegistryStore {
   ): Promise<string | undefined> {
     const digest = `sha256:${createHash('sha256').update(content).digest('hex')}`;
     if (DIGEST.test(reference) && reference !== digest) return undefined;
-    await mkdir(dirname(this.#blob(digest)), { recursive: true });
-    await writeFile(this.#blob(digest), content, { flush: true });
-    await mkdir(this.#repository(repository), { recursive: true });
+    await makeFolder(dirname(this.#blob(digest)));
+    await replaceFile(this.#blob(digest), content);
+    await makeFolder(this.#repository(repository));
     for (const name of new Set([reference, digest]))
-      await writeFile(
+      await replaceFile(
         join(this.#repository(repository), fileName(name)),
         JSON.stringify({ mediaType, digest }),
-        { flush: true },
       );
     return digest;
   }
@@ -106,7 +106,7 @@ export class RegistryStore {
   async tags(repository: string): Promise<string[] | undefined> {
     const files = await readdir(this.#repository(repository)).catch(ifMissing);
     return files
-      ?.filter((file) => !DIGEST_FILE.test(file))
+      ?.filter((file) => !DIGEST_FILE.test(file) && targetOfDraft(file) === file)
       .map((file) => file.replace(/^\+/, ''))
       .sort();
   }

@@ -81,7 +81,7 @@ async function bootstrap(context: Context, wanted: WantedCertificate, file: stri
     client.close();
   }
   await mkdir(dirname(flags.kubeconfig), { recursive: true });
-  await writeFile(flags.kubeconfig, joinedKubeconfig(config, wanted.path), { mode: 0o600 });
+  await writeFile(flags.kubeconfig, joinedKubeconfig(config, wanted.path), { mode: 0o600, flush: true });
 }
 
 /** Builds the kubeconfig that a node uses after TLS bootstrap. It refers to the certificate by path, so it stays valid after a renewal. */

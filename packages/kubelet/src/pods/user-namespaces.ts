@@ -1,5 +1,6 @@
-import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { replaceFileSync } from '@kubelab/component-base/durable-files';
 import type { IdRange } from '../core/runtime.ts';
 import { textOrEmpty } from '../files.ts';
 import { mappedIds } from '../machine/user-namespace.ts';
@@ -39,10 +40,7 @@ export class UserNamespaces {
           "Remove hostUsers, or enlarge the range of the user kubelet (or of a rootless node's user) in /etc/subuid and /etc/subgid",
       );
     const mappings = [{ hostId: first, containerId: 0, length: IDS_PER_POD }];
-    writeFileSync(`${file}.new`, JSON.stringify({ uidMappings: mappings, gidMappings: mappings }), {
-      flush: true,
-    });
-    renameSync(`${file}.new`, file);
+    replaceFileSync(file, JSON.stringify({ uidMappings: mappings, gidMappings: mappings }));
     return { first, count: IDS_PER_POD };
   }
 

@@ -1,7 +1,8 @@
 /** The files of members that run as static pods. They are stored in a folder that the node mounts as `/etc/kubernetes`. */
 import { createHash } from 'node:crypto';
-import { appendFile, lstat, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { appendFile, lstat, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { renameDurably } from '@kubelab/component-base/durable-files';
 import { hasCode, ifMissing } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { ADDON_PROGRAMS, addonImage } from '../core/addon-pods.ts';
@@ -156,13 +157,14 @@ export class NodeConfig {
 
   async write(file: string, text: string, mode: number): Promise<void> {
     if (this.#onNode !== undefined) {
-      const script =
-        'mkdir -p "$3" && rm -f .new && (umask 077 && cat >.new) && chmod "$2" .new && mv .new "$1"';
+      const script = `mkdir -p "$3" && rm -f .new && (umask 077 && cat >.new) && chmod "$2" .new &&
+        sync .new && mv .new "$1" && sync "$3"`;
       return this.#run(this.#onNode, script, [file, mode.toString(8), dirname(file)], text);
     }
     await mkdir(this.#privateFolder, { recursive: true });
     const draft = join(this.#privateFolder, `${basename(file)}.new`);
-    await writeFile(draft, text, { mode });
+    // A file that a power failure leaves empty would count as edited, and never be replaced.
+    await writeFile(draft, text, { mode, flush: true });
     await this.#moveTo(draft, file);
   }
 
@@ -175,7 +177,7 @@ export class NodeConfig {
 
   /** Moves a file. Does nothing if it has already been moved. */
   async move(from: string, to: string): Promise<void> {
-    const script = '[ ! -e "$1" ] || { mkdir -p "$3" && mv "$1" "$2"; }';
+    const script = '[ ! -e "$1" ] || { mkdir -p "$3" && mv "$1" "$2" && sync "$3"; }';
     if (this.#onNode !== undefined) return this.#run(this.#onNode, script, [from, to, dirname(to)]);
     if ((await this.read(from)) !== undefined) await this.#moveTo(await this.#pathOf(from), to);
   }
@@ -183,7 +185,7 @@ export class NodeConfig {
   async #moveTo(source: string, file: string): Promise<void> {
     const path = await this.#pathOf(file);
     await mkdir(dirname(path), { recursive: true });
-    await rename(source, path);
+    await renameDurably(source, path);
   }
 
   async #pathOf(file: string): Promise<string> {

@@ -3,9 +3,10 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import { chmod, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { attempt, expecting, harmless, ifMissing, naming } from '@kubelab/component-base';
+import { replaceFile } from '@kubelab/component-base/durable-files';
 import { describeLab } from '../core/description.ts';
 import { type LabPlan, machineName } from '../core/plan.ts';
-import { hasCode, replaceFile } from '../files.ts';
+import { hasCode } from '../files.ts';
 
 /**
  * A record of the loopback ports, network and name that one lab uses. Claims are shared by all users and home folders on this machine.
@@ -120,6 +121,7 @@ export async function writeClaim(claim: Claim): Promise<void> {
   await replaceFile(
     `${await claimsPathOf(claim.folder)}.json`,
     JSON.stringify({ namespace: ownNamespace(), ...claim }),
+    { isDurable: false },
   );
 }
 

@@ -4,11 +4,12 @@ import { mkdir, readdir, readFile, rm, rmdir } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { attempt, harmless, ifMissing, UsageError } from '@kubelab/component-base';
+import { makeFolder, replaceFile, syncFolder, targetOfDraft } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { COMPOSE_LAB, type LabPlan } from '../core/plan.ts';
 import type { StartedWith } from '../core/restarts.ts';
-import { hasCode, replaceFile, targetOfDraft } from '../files.ts';
+import { hasCode } from '../files.ts';
 import { takeBriefLock } from './locks.ts';
 
 const STATE_FILE = 'lab.json';
@@ -131,7 +132,7 @@ export class LabFolder {
 
   async create(state: LabState): Promise<void> {
     await this.requireOwn();
-    await mkdir(this.path, { recursive: true, mode: 0o700 });
+    await makeFolder(this.path, { mode: 0o700 });
     // The state is written first, because it marks the folder as a lab's.
     await this.write(state);
     for (const folder of ['logs', 'members', 'data', 'images']) {
@@ -196,7 +197,7 @@ export class LabFolder {
   async #write(state: LabState): Promise<void> {
     const text = `${JSON.stringify(state, undefined, 2)}\n`;
     for (const file of [STATE_FILE, COPY_FILE])
-      await replaceFile(join(this.path, file), text, { mode: 0o600, flush: true });
+      await replaceFile(join(this.path, file), text, { mode: 0o600 });
   }
 
   async #readText(file: string): Promise<string | undefined> {
@@ -220,8 +221,9 @@ export class LabFolder {
     for (const entry of [...drafts, ...OWN_ENTRIES]) await removeTree(join(this.path, entry));
     await rm(this.socket, { force: true });
     const others = await readdir(this.path);
+    if (others.length === 0) await rmdir(this.path);
+    await syncFolder(others.length === 0 ? dirname(this.path) : this.path);
     if (others.length > 0) return others;
-    await rmdir(this.path);
 
     // An image cache that is empty is removed with the last lab. Other labs may have it mounted.
     const entries = await readdir(dirname(this.path)).catch(harmless('at worst an empty folder remains'));

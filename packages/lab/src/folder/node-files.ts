@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ifMissing } from '@kubelab/component-base/errors';
+import { readJsonFile, replaceFile } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { describeLab, describeMember } from '../core/description.ts';
@@ -10,7 +10,6 @@ import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
 import { proxiesOf, proxyVariables } from '../core/proxies.ts';
 import type { RegistrySettings } from '../core/settings.ts';
 import { type EngineRegistryInfo, nodeRegistries, type ProxyFiles } from '../core/engine-registries.ts';
-import { replaceFile } from '../files.ts';
 import { run } from '../run.ts';
 import { privateAuthorities, readCertificates } from './authorities.ts';
 import {
@@ -46,8 +45,9 @@ export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void>
     await writeFile(join(certs, 'authorities.pem'), authorities.join(''));
     const inside = describeMember(plan, node).runsAs === 'container' ? '/etc/kubelab/certs' : certs;
     const settings = engineSettings(plan, node, registries, inside);
-    // Only the owner may read the file, because a proxy URL may contain a password.
-    await replaceFile(join(config, 'node.json'), JSON.stringify(settings, undefined, 2), { mode: 0o600 });
+    // Only the owner may read the file, because a proxy URL may contain a password. Every start rewrites it.
+    const options = { mode: 0o600, isDurable: false };
+    await replaceFile(join(config, 'node.json'), JSON.stringify(settings, undefined, 2), options);
     if (hasSystemd && node.kind === 'node') await writeSshKeys(folder, node.name);
   }
 }
@@ -118,6 +118,5 @@ export async function recordMarks(
 
 /** Returns the recorded labels and taints by node name. The result is empty until `kubelab up` has labelled the nodes. */
 export async function recordedMarks(images: string): Promise<Readonly<Record<string, NodeMarks>>> {
-  const text = await readFile(join(images, MARKS_FILE), 'utf8').catch(ifMissing);
-  return JSON.parse(text ?? '{}') as Record<string, NodeMarks>;
+  return (await readJsonFile<Record<string, NodeMarks>>(join(images, MARKS_FILE))) ?? {};
 }

@@ -91,7 +91,11 @@ export function credentialsOf(pki: string, user: string) {
   try {
     if (!pathExists(join(pki, `${user}.crt`)))
       throw new Error(`the lab has no certificate "${user}.crt": run "kubelab up" to create one`);
-    const read = (file: string) => readFileSync(join(pki, file));
+    const read = (file: string) => {
+      const pem = readFileSync(join(pki, file));
+      if (pem.includes('-----END ')) return pem;
+      throw new Error(`${join(pki, file)} is damaged: run "kubelab start" to repair the lab's certificates`);
+    };
     return { ca: read('ca.crt'), cert: read(`${user}.crt`), key: read(`${user}.key`) };
   } catch (error) {
     return naming(pki)(error);

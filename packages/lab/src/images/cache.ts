@@ -17,11 +17,11 @@ import { mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { bytesOf, isQuantity } from '@kubelab/api';
+import { replaceFile } from '@kubelab/component-base/durable-files';
 import { attempt, ifMissing } from '@kubelab/component-base/errors';
 import { freeChunks } from '@kubelab/component-base/free-chunks';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { decodeText } from '@kubelab/component-base/text';
-import { replaceFile } from '../files.ts';
 import { takeLock } from '../lock.ts';
 
 export interface Blob {
@@ -132,7 +132,9 @@ export class ImageCache {
   /** Records that the image is in use, which makes it the last one to be evicted. */
   async add(image: CachedImage): Promise<void> {
     const key = hash('sha256', `${image.name} ${image.origin} ${image.architecture} ${image.digest}`);
-    await replaceFile(join(this.path, `${key}.json`), JSON.stringify({ ...image, usedAtMs: Date.now() }));
+    await replaceFile(join(this.path, `${key}.json`), JSON.stringify({ ...image, usedAtMs: Date.now() }), {
+      isDurable: false,
+    });
   }
 
   /** Hides all versions of an image from its origin, or shows them again. Their files are kept. */

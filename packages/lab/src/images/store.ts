@@ -1,11 +1,10 @@
 import { hash } from 'node:crypto';
-import { createReadStream, createWriteStream } from 'node:fs';
-import { open, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { open, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
+import { replaceFile } from '@kubelab/component-base/durable-files';
 import { errorMessage, ifMissing } from '@kubelab/component-base/errors';
-import { replaceFile } from '../files.ts';
 import { takeTurn } from '../lock.ts';
 import type { EngineArchive } from './archive.ts';
 import { normalizeImage } from './reference.ts';
@@ -20,7 +19,7 @@ export interface StoredImage {
 type Index = Readonly<Record<string, StoredImage>>;
 
 /** Matches archives, and what an interrupted load leaves behind. The folder also holds other files. */
-const OWN_FILE = /^[0-9a-f]{16}\.tar(\.new)?$|^index\.json\..*new$/;
+const OWN_FILE = /^[0-9a-f]{16}\.tar(.*\.new)?$|^index\.json\..*new$/;
 
 /** Stores image archives by normalized name: an `index.json` and one tar for each archive. */
 export class ImageStore {
@@ -61,12 +60,9 @@ export class ImageStore {
     const before = await this.#read();
     await this.#prune(before);
     const file = `${hash('sha256', JSON.stringify(images)).slice(0, 16)}.tar`;
-    const draft = join(this.#folder, `${file}.new`);
     try {
-      await pipeline(createReadStream(path), createWriteStream(draft, { flush: true }));
-      await rename(draft, join(this.#folder, file));
+      await replaceFile(join(this.#folder, file), createReadStream(path));
     } catch (cause) {
-      await rm(draft, { force: true });
       const problem = `cannot copy ${path} to ${this.#folder} (${errorMessage(cause)})`;
       throw new Error(`${problem}: fix the cause and load it again`, { cause });
     }
@@ -87,7 +83,7 @@ export class ImageStore {
   }
 
   async #write(index: Index): Promise<void> {
-    await replaceFile(join(this.#folder, 'index.json'), JSON.stringify(index, undefined, 2), { flush: true });
+    await replaceFile(join(this.#folder, 'index.json'), JSON.stringify(index, undefined, 2));
     await this.#prune(index);
   }
 

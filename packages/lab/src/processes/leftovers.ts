@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { attempt, ifMissing, type Logger } from '@kubelab/component-base';
-import { replaceFile } from '../files.ts';
+import { replaceFile } from '@kubelab/component-base/durable-files';
 import type { KeptProcess } from './process-manager.ts';
 import { startTimeOf } from './start-time.ts';
 
@@ -11,6 +11,8 @@ interface RecordedProcess {
   readonly name: string;
   readonly pid: number;
   readonly startTicks: string;
+  /** On Linux, start times count from the boot, so a process of a later boot can have the same one. */
+  readonly boot?: string | undefined;
 }
 
 const FILE = 'processes.json';
@@ -22,13 +24,14 @@ export async function recordPids(
   file = FILE,
   startOf = startTimeOf,
 ): Promise<void> {
+  const boot = await bootId();
   const records: RecordedProcess[] = [];
   // Deduplicate by pid, because members that share a process need only one record.
   for (const { name, pid } of new Map(processes.map((each) => [each.pid, each])).values()) {
     const startTicks = pid === undefined ? undefined : await startOf(pid);
-    if (pid !== undefined && startTicks !== undefined) records.push({ name, pid, startTicks });
+    if (pid !== undefined && startTicks !== undefined) records.push({ name, pid, startTicks, boot });
   }
-  await replaceFile(join(folder, file), JSON.stringify(records), { mode: 0o600 });
+  await replaceFile(join(folder, file), JSON.stringify(records), { mode: 0o600, isDurable: false });
 }
 
 /** Kills recorded processes that still run. Processes that only reuse a recorded pid are spared. */
@@ -62,6 +65,12 @@ export async function hasRecordedProcess(folder: string, file: string): Promise<
 
 async function readRecords(folder: string, file: string): Promise<RecordedProcess[]> {
   const text = (await readFile(join(folder, file), 'utf8').catch(ifMissing)) ?? '[]';
-  // Treat the file as empty if it was truncated by a full disk.
-  return attempt(() => JSON.parse(text) as RecordedProcess[]) ?? [];
+  // Treat the file as empty if it was truncated by a full disk or a power failure.
+  const records = attempt(() => JSON.parse(text) as RecordedProcess[]) ?? [];
+  const current = await bootId();
+  return records.filter(({ boot = current }) => boot === current);
+}
+
+async function bootId(): Promise<string | undefined> {
+  return (await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(ifMissing))?.trim();
 }

@@ -1,12 +1,11 @@
 /** Checks whether a lab's etcd works, and rebuilds it from a save if it does not. */
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { errorMessage, ifMissing } from '@kubelab/component-base';
+import { errorMessage } from '@kubelab/component-base';
+import { readJsonFile, replaceFile } from '@kubelab/component-base/durable-files';
 import { describeLab } from '../core/description.ts';
 import { inside, membersOf } from '../core/plan.ts';
 import type { OpenLab } from '../drivers/driver.ts';
-import { replaceFile } from '../files.ts';
 import { EVENTS, NODES, type Objects, PODS } from './core/objects.ts';
 import { SaveFolder } from './save-folder.ts';
 import { StoreCopy } from './store-copy.ts';
@@ -37,13 +36,10 @@ interface Status {
 
 const renewalFile = ({ folder }: OpenLab) => join(new SaveFolder(folder.images).path, '.renewal');
 
-async function lastRenewal(lab: OpenLab): Promise<Renewal | undefined> {
-  const written = await readFile(renewalFile(lab), 'utf8').catch(ifMissing);
-  return written === undefined ? undefined : (JSON.parse(written) as Renewal);
-}
+const lastRenewal = (lab: OpenLab) => readJsonFile<Renewal>(renewalFile(lab));
 
 const noteRenewal = (lab: OpenLab, renewal: Renewal) =>
-  replaceFile(renewalFile(lab), JSON.stringify(renewal), { flush: true });
+  replaceFile(renewalFile(lab), JSON.stringify(renewal));
 
 /** Waits until every etcd member responds. Returns a description of the problem if a member does not respond, or if etcd rejects writes. */
 export async function findEtcdProblem(

@@ -28,7 +28,8 @@ install_defaults() {
   (cd $wanted && find . -type f) | while read -r file; do
     if [ -e "$file" ] || [ -L "$file" ]; then
       ! cmp -s "$wanted/$file" "$installed/$file" || continue
-      if ! cmp -s "$file" "$installed/$file"; then
+      # A power failure may have left the file empty.
+      if [ -s "$file" ] && ! cmp -s "$file" "$installed/$file"; then
         cmp -s "$file" "$wanted/$file" || echo "${file#.} was edited, so it is kept; the lab's version is /$wanted${file#.}" >&2
         continue
       fi
@@ -38,6 +39,8 @@ install_defaults() {
     mkdir -p "${file%/*}"
     # The owner is not copied, because chown fails in a folder that a virtual machine shares with the host through sshfs.
     cp --preserve=mode,timestamps "$wanted/$file" "$file"
+    # The file must be on disk before its copy in $installed, or its loss would count as an edit.
+    [ ! -f "$file" ] || sync "$file"
   done
   mkdir -p $installed
   cp -a $wanted/. $installed

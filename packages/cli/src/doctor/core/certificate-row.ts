@@ -4,7 +4,16 @@ import { type Facts, fine, type Verdict } from './facts.ts';
 
 const DAY_MS = 86_400_000;
 
-export function certificates({ certificatesLeft, nameFlag = '' }: Facts): Verdict | undefined {
+export function certificates({
+  certificatesLeft,
+  certificateDamage,
+  nameFlag = '',
+}: Facts): Verdict | undefined {
+  if (certificateDamage !== undefined) {
+    const mend = `run "kubelab start${nameFlag}", which replaces damaged certificates other than a CA's`;
+    return { level: 'wrong', found: 'damaged', problem: certificateDamage, mend };
+  }
+
   const { leavesMs = Number.POSITIVE_INFINITY, authoritiesMs = leavesMs } = certificatesLeft ?? {};
   const leftMs = Math.min(leavesMs, authoritiesMs);
   if (leftMs === Number.POSITIVE_INFINITY) return undefined;

@@ -36,6 +36,8 @@ export interface Facts {
   readonly proxyFiles?: ProxyFiles | undefined;
   /** The time until the first of the lab's certificates expires. Negative if one has already expired. */
   readonly certificatesLeft?: { readonly leavesMs: number; readonly authoritiesMs: number } | undefined;
+  /** Names a certificate or key of the lab that cannot be used. */
+  readonly certificateDamage?: string | undefined;
   /** How far the engine's clock is ahead of this machine's. */
   readonly clockSkewMs?: number | undefined;
   readonly uplink?: { readonly device: string; readonly mtu: number } | undefined;

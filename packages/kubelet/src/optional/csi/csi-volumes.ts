@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import {
   attachedVolumeName,
@@ -9,6 +9,7 @@ import {
   Secret,
   VolumeAttachment,
 } from '@kubelab/api';
+import { replaceFile } from '@kubelab/component-base/durable-files';
 import { expecting, harmless } from '@kubelab/component-base/errors';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import type { KubeletContext } from '../../context.ts';
@@ -125,8 +126,7 @@ export class CsiVolumes {
       };
       await mkdir(folder, { recursive: true, mode: 0o750 });
       await mkdir(dirname(path), { recursive: true, mode: 0o750 });
-      await writeFile(join(folder, `${RECORD}.new`), JSON.stringify(record), { flush: true });
-      await rename(join(folder, `${RECORD}.new`), join(folder, RECORD)); // CSI-1
+      await replaceFile(join(folder, RECORD), JSON.stringify(record)); // CSI-1
       if (stagingPath !== '') {
         await mkdir(stagingPath, { recursive: true, mode: 0o750 });
         await driver.call('NodeStageVolume', {

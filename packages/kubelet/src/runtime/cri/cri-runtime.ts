@@ -27,7 +27,7 @@ export interface CriRuntimeOptions {
   readonly clock: Clock;
   /** The root folder of logs, which are in `<namespace>_<pod>_<uid>/<container>/<attempt>.log`. */
   readonly logRoot: string;
-  /** The folder for the sandboxes' hosts files, the named pipes of exec commands, and image archives that are being loaded. */
+  /** The folder for the sandboxes' hosts files, and for image archives that are being loaded. */
   readonly stateDir: string;
   readonly cgroupParent: string | undefined;
 }

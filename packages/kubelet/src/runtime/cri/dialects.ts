@@ -1,4 +1,5 @@
 /** Operations that use containerd's own interfaces where those are faster or more complete than CRI. Other runtimes use only CRI. */
+import { dirname } from 'node:path';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { type Runtime, RuntimeError } from '../../core/runtime.ts';
 import { PodPorts } from '../docker/port-forward.ts';
@@ -36,8 +37,11 @@ export function plainCri({ options: { clock, stateDir }, client, inventory }: Di
 }
 
 export function containerd({ options, client, inventory }: DialectContext, plain: Dialect): Dialect {
-  const { clock, endpoint, stateDir } = options;
-  const ctr = new Ctr(endpoint.replace(/^unix:\/\//, ''));
+  const { clock, endpoint } = options;
+  const socket = endpoint.replace(/^unix:\/\//, '');
+  // The socket's folder is in memory, so commands and probes still run when the disk is full.
+  const pipesDir = dirname(socket);
+  const ctr = new Ctr(socket);
   const tasks = new Tasks(client.channel);
   const ports = new PodPorts(async (id) => {
     const { status, info } = await client.inspect<PodSandboxStatus, { pid?: number }>('sandbox', id);
@@ -61,7 +65,7 @@ export function containerd({ options, client, inventory }: DialectContext, plain
       if (own === undefined) return plain.exec(id, args, tty, io);
       // As on other clusters, the command keeps running if its client disconnects.
       const streams = { ...io, signal: new AbortController().signal };
-      return tasks.exec(id, { ...own, args, terminal: false }, streams, stateDir).catch((cause: unknown) => {
+      return tasks.exec(id, { ...own, args, terminal: false }, streams, pipesDir).catch((cause: unknown) => {
         throw new RuntimeError('refused', `failed to exec in container: ${errorMessage(cause)}`, { cause });
       });
     },

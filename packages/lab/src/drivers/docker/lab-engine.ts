@@ -1,6 +1,7 @@
 /** What the `docker` driver does differently on podman, on rootless engines and in virtual machines. */
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { replaceFile } from '@kubelab/component-base/durable-files';
 import { ifMissing } from '@kubelab/component-base/errors';
 import { USUAL_SOCKET } from './core/engine.ts';
 import { type LabPlan, membersOf } from '../../core/plan.ts';
@@ -23,7 +24,7 @@ export async function prepareEngine(lab: DriverLab, { isPodman, isRootless }: En
   if (!isPodman && !isRootless) return;
   const file = endpointFile(lab.folder);
   await mkdir(dirname(file), { recursive: true });
-  await writeFile(file, (await engineEndpoint()) ?? `unix://${USUAL_SOCKET}`);
+  await replaceFile(file, (await engineEndpoint()) ?? `unix://${USUAL_SOCKET}`);
   if (isPodman) await createVolumes(lab);
 }
 
