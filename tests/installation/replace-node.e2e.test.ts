@@ -8,7 +8,6 @@ import { mkdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { docker } from '../../packages/lab/src/drivers/docker/engine.ts';
 import { KEPT_FOLDERS, keptVolumeName } from '../../packages/lab/src/drivers/docker/kept-folders.ts';
 import { replaceNode, settleReplacements } from '../../packages/lab/src/drivers/docker/replace-node.ts';
@@ -61,6 +60,16 @@ suite("replacing a node's container", { skip, timeout: 900_000 }, () => {
     await docker('stop', '-t', '0', name);
     await replaceNode(name, (as) => create(as, ...options));
   };
+  /** Leaves what a replacement has when it is killed before it copies the files. */
+  const abandonAttempt = () =>
+    assert.rejects(
+      replaceNode(name, async (as) => {
+        const isLabelled = (await docker('volume', 'ls', '--quiet', `--filter=name=${name}`)).trim() !== '';
+        await create(as, ...kept);
+        if (isLabelled) throw new Error('killed');
+      }),
+      /killed/,
+    );
   const assertRefused = async (options: readonly string[], reason: RegExp) => {
     const listed = await objects();
     await assert.rejects(replace(...options), reason);
@@ -112,7 +121,7 @@ suite("replacing a node's container", { skip, timeout: 900_000 }, () => {
   test('what a killed command has left is removed, with its new volumes', async () => {
     const listed = await objects();
     const left = [`${name}_new`, `${name}_new_files`, `${name}_old`];
-    await create(`${name}_new`, ...kept);
+    await abandonAttempt();
     await create(`${name}_new_files`, ...kept);
     await docker('start', `${name}_new_files`);
     await docker('rename', name, `${name}_old`);
@@ -122,8 +131,8 @@ suite("replacing a node's container", { skip, timeout: 900_000 }, () => {
   });
 
   test('files move into new volumes, and are still the same after the next replacement', async () => {
-    // A failed attempt of version 0.6.0 left its volumes behind.
-    await create(`${name}_new`, ...kept);
+    // An attempt that was killed while it cleaned up has left its volumes behind.
+    await abandonAttempt();
     await docker('start', `${name}_new`);
     await docker('exec', `${name}_new`, 'touch', '/data/journal', '/var/journal');
     await docker('rm', '--force', `${name}_new`);
@@ -143,8 +152,9 @@ suite("replacing a node's container", { skip, timeout: 900_000 }, () => {
 
     // Version 0.5.0 replaces the container with one that has no volumes.
     await docker('rm', '--force', name);
-    await delay(1100);
     await create(name);
+    // Before Docker 23, a later change makes a volume look newer than the container.
+    await docker('run', '--rm', '--network=none', ...kept, image, 'touch', '/data/later');
     await fail();
     await replace(...kept);
     assert.equal(await inside('cat /data/folder/note /home/ada/a'), 'data\nada\n');

@@ -30,7 +30,7 @@ export interface Mount {
 export interface Container {
   readonly name: string;
   readonly image: string;
-  readonly created: string;
+  readonly id: string;
   readonly labels: Readonly<Record<string, string>> | null;
   readonly mounts: readonly Mount[];
 }
@@ -57,7 +57,7 @@ export interface Volumes extends Files, AsyncDisposable {
 
 export async function inspectContainer(name: string): Promise<Container> {
   const format =
-    '{"image":{{json .Image}},"created":{{json .Created}},"labels":{{json .Config.Labels}},"mounts":{{json .Mounts}}}';
+    '{"image":{{json .Image}},"id":{{json .ID}},"labels":{{json .Config.Labels}},"mounts":{{json .Mounts}}}';
   return { ...JSON.parse(await docker('container', 'inspect', '--format', format, name)), name } as Container;
 }
 

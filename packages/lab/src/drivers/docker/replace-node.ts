@@ -9,7 +9,14 @@ import { readdir } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { errorMessage, ifMissing } from '@kubelab/component-base/errors';
 import { run } from '../../run.ts';
-import { HELPER_SUFFIX, inspectContainer, isKeptVolume, mountOf, shortList } from './container-files.ts';
+import {
+  type Container,
+  HELPER_SUFFIX,
+  inspectContainer,
+  isKeptVolume,
+  mountOf,
+  shortList,
+} from './container-files.ts';
 import { copyChanges, HidingMountError } from './copy-changes.ts';
 import { docker } from './engine.ts';
 
@@ -18,6 +25,8 @@ import { docker } from './engine.ts';
  */
 export const NEW_SUFFIX = '_new';
 const OLD_SUFFIX = '_old';
+/** A volume's label with the ID of the container whose files were copied into it. */
+const COPY_OF = 'kubelab.copy-of';
 
 /** Reports whether the container is part of a replacement, and therefore not a member of the lab. */
 export function isTransient(container: string): boolean {
@@ -30,13 +39,7 @@ export function isTransient(container: string): boolean {
  */
 export async function replaceNode(name: string, create: (name: string) => Promise<void>): Promise<void> {
   const [next, old] = [name + NEW_SUFFIX, name + OLD_SUFFIX];
-  await create(next);
-  // An earlier attempt may have filled the new volumes with files that have changed since.
-  const newVolumes = await volumesOfAttempt(name, next);
-  if (newVolumes.length > 0) {
-    await discard(next, newVolumes);
-    await create(next);
-  }
+  const newVolumes = await createWithNewVolumes(name, next, create);
 
   const [from, to] = await Promise.all([inspectContainer(name), inspectContainer(next)]);
   const leftOut = await copyChanges(from, to).catch(async (error: unknown) => {
@@ -81,25 +84,57 @@ export async function settleReplacements(containers: readonly string[]): Promise
 
   for (const name of withSuffix(NEW_SUFFIX)) {
     const hasOld = containers.includes(name) || containers.includes(name + OLD_SUFFIX);
-    await discard(name + NEW_SUFFIX, hasOld ? await volumesOfAttempt(name, name + NEW_SUFFIX) : []);
+    await discard(name + NEW_SUFFIX, hasOld ? (await addedVolumes(name, name + NEW_SUFFIX)).copies : []);
   }
 }
 
 /**
- * Returns the volumes of `next` that hold nothing but copies of the files of `name`: it has those folders in
- * its own file system. A volume that is older than `name` is not among them, because it may hold the only
- * copy of an earlier container's files.
+ * Creates `next`, and returns its volumes that will hold nothing but copies of the files of `name`. They are
+ * empty, and have a label by which a later command recognizes them if this one is killed.
  */
-async function volumesOfAttempt(name: string, next: string): Promise<string[]> {
-  const [from, to] = await Promise.all([inspectContainer(name), inspectContainer(next)]);
-  const volumes = to.mounts
-    .filter((mount) => isKeptVolume(mount) && mountOf(from, mount.Destination) === undefined)
-    .map(({ Name }) => Name);
+async function createWithNewVolumes(
+  name: string,
+  next: string,
+  create: (name: string) => Promise<void>,
+): Promise<string[]> {
+  const existing = (await docker('volume', 'ls', '--quiet')).split('\n');
+  await create(next);
+  const { id, added, copies } = await addedVolumes(name, next);
+  // An earlier attempt may have filled its volumes with files that have changed since.
+  const volumes = added.filter((volume) => !existing.includes(volume) || copies.includes(volume));
   if (volumes.length === 0) return [];
 
-  const times = (await docker('volume', 'inspect', '--format={{.CreatedAt}}', ...volumes)).split('\n');
-  // The time of a volume is in whole seconds.
-  return volumes.filter((_, index) => Date.parse(times[index] ?? '') + 1000 > Date.parse(from.created));
+  // The labels of a volume cannot be changed, so it is recreated.
+  const labels = await labelsOf(volumes);
+  await discard(next, volumes);
+  for (const [index, volume] of volumes.entries()) {
+    const pairs = Object.entries({ ...labels[index], [COPY_OF]: id });
+    await docker('volume', 'create', ...pairs.map((pair) => `--label=${pair.join('=')}`), volume);
+  }
+  await create(next);
+  return volumes;
+}
+
+/**
+ * Returns the volumes that `next` has for folders that `name` has in its own file system. Only those in
+ * `copies` may be deleted: another one may hold the only copy of an earlier container's files.
+ */
+async function addedVolumes(name: string, next: string) {
+  const [from, to] = await Promise.all([inspectContainer(name), inspectContainer(next)]);
+  const added = to.mounts
+    .filter((mount) => isKeptVolume(mount) && mountOf(from, mount.Destination) === undefined)
+    .map(({ Name }) => Name);
+  const labels = await labelsOf(added);
+  return { id: from.id, added, copies: added.filter((_, index) => labels[index]?.[COPY_OF] === from.id) };
+}
+
+async function labelsOf(volumes: readonly string[]): Promise<Container['labels'][]> {
+  if (volumes.length === 0) return [];
+  const lines = await docker('volume', 'inspect', '--format={{json .Labels}}', ...volumes);
+  return lines
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as Container['labels']);
 }
 
 async function discard(container: string, volumes: readonly string[]): Promise<void> {
