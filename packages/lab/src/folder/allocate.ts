@@ -1,5 +1,4 @@
 import { createServer } from 'node:net';
-import { networkInterfaces } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { harmless, UsageError } from '@kubelab/component-base';
 import { canConnect } from '../connect.ts';
@@ -18,6 +17,7 @@ import {
   writeClaim,
 } from './claims.ts';
 import { LabFolder, labNames } from './folder.ts';
+import { hostSubnets } from './subnets.ts';
 
 /** The default ports, which are used if they are free. */
 const API_PORT = 6443;
@@ -150,7 +150,7 @@ async function allocator(
     [API_PORT, PAGE_PORT, REGISTRY_PORT].map(isFree),
   );
   const areWebPortsFree = (await isFree(WEB_PORTS.web)) && (await isFree(WEB_PORTS.webTls));
-  const subnets = usedSubnets(others);
+  const subnets = new Set([...(await hostSubnets()), ...others.map(({ subnet }) => subnet)]);
   const port = () => {
     const free = ports.shift();
     if (free === undefined) throw new Error('no free ports are left on this machine');
@@ -232,13 +232,4 @@ async function neighbours(own: LabFolder): Promise<Claim[]> {
   return states.flatMap((state, i) =>
     state === undefined ? [] : [claimOf(folders[i]?.path ?? '', state.plan)],
   );
-}
-
-/** Returns N for every 10.89.N.0/24 subnet that a network interface or another lab uses. */
-function usedSubnets(others: readonly Claim[]): Set<number> {
-  const ownOctets = Object.values(networkInterfaces())
-    .flatMap((list) => list ?? [])
-    .filter(({ address }) => address.startsWith('10.89.'))
-    .map(({ address }) => Number(address.split('.')[2]));
-  return new Set([...ownOctets, ...others.map(({ subnet }) => subnet)]);
 }

@@ -4,9 +4,11 @@ import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expecting, harmless, ifMissing, must } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
+import { hasIpv6, memberCidrIpv6 } from '../../core/ip-family.ts';
 import { KUBELET_DIR } from '../../core/mounts.ts';
 import { findMember, type LabPlan, type MemberPlan, machineName, membersOf } from '../../core/plan.ts';
 import { nameOf, otherClaims } from '../../folder/claims.ts';
+import { requireFreeSubnet } from '../../folder/subnets.ts';
 import { removeCgroup } from '../../processes/cgroups.ts';
 import { ensureAll, failingWith, NOT_INSTALLED, run, tryRun } from '../../run.ts';
 import { DOCKER_SOCKET, type DriverLab, type MemberStatus } from '../driver.ts';
@@ -41,6 +43,8 @@ export class NetnsDriver extends ProcessDriver {
     }
     await requireOwnUplink(plan);
     await requireOwnNamespaces(lab);
+    for (const cidr of [plan.memberCidr, ...(hasIpv6(plan) ? [memberCidrIpv6(plan)] : [])])
+      await requireFreeSubnet(cidr, networkNames(plan).uplink);
     await ensureAll(uplinkCommands(plan));
     await Promise.all(membersOf(plan, 'node').map((node) => ensureAll(nodeCommands(plan, node))));
     await prepareHosts(lab);
