@@ -34,7 +34,7 @@ if [ "$lane" = e2e ] || [ "$lane" = long ]; then
   programs="$programs docker-compose:docker-compose mmdebstrap:mmdebstrap conntrack:conntrack"
   packages="$packages python3-kubernetes ruby-kubeclient"
 fi
-[ "$lane" != long ] || packages="$packages ansible bindfs containernetworking-plugins docker-registry prometheus qemu-user-static zsh fish"
+[ "$lane" != long ] || packages="$packages ansible bindfs containernetworking-plugins docker-registry prometheus qemu-user-static sqlite3 e2fsprogs zsh fish"
 
 need=
 for program in $programs; do

@@ -42,7 +42,7 @@ export async function runCommand(
   return undefined;
 }
 
-async function type(
+export async function type(
   session: Session,
   words: readonly string[],
   interruption?: Interruption,

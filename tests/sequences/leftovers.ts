@@ -3,11 +3,12 @@ import { existsSync, globSync, readdirSync } from 'node:fs';
 import { otherClaims } from '@kubelab/lab/folder';
 import Docker from 'dockerode';
 import { execute } from '../support/lab.ts';
+import type { Problem } from './checks.ts';
 import { readIfPresent } from './members.ts';
 import type { Driver } from './sequence.ts';
 import { readKubeconfig, type Session } from './session.ts';
 
-export async function leftoversOf({ lab, userKubeconfig }: Session, driver: Driver): Promise<string[]> {
+export async function leftoversOf({ lab, userKubeconfig }: Session, driver: Driver): Promise<Problem[]> {
   const isOwn = (text: string) => new RegExp(`${lab.name.replaceAll('-', '[-_]')}(?![a-z0-9])`).test(text);
 
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
@@ -15,7 +16,7 @@ export async function leftoversOf({ lab, userKubeconfig }: Session, driver: Driv
   const { clusters, contexts, users } = readKubeconfig(userKubeconfig);
   const entries = [clusters, contexts, users ?? []].flat().filter(({ name }) => name !== 'work');
 
-  return [
+  const left = [
     ...readdirSync(lab.home)
       .filter(isOwn)
       .map((name) => `the folder ${name}`),
@@ -27,6 +28,7 @@ export async function leftoversOf({ lab, userKubeconfig }: Session, driver: Driv
     ...(driver === 'hollow' ? [] : (await kernelObjects()).filter(isOwn)),
     ...(driver === 'docker' ? (await engineObjects()).filter(isOwn) : []),
   ];
+  return left.map((detail) => ({ check: 'leftovers', detail, mayHeal: detail.startsWith('the process') }));
 }
 
 async function kernelObjects(): Promise<string[]> {

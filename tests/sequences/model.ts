@@ -108,7 +108,7 @@ export function outcomes(before: Model, step: Step): Model[] {
   return [unchanged, unmerged, after].map((each) => ({ ...each, unfinished: step.do }));
 }
 
-export function distinct(models: readonly Model[]): Model[] {
+export function distinct<T>(models: readonly T[]): T[] {
   return models.filter((model, at) => models.findIndex((each) => isDeepStrictEqual(each, model)) === at);
 }
 

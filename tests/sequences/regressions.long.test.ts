@@ -1,5 +1,6 @@
 /** Generated sequences that once failed, as they were shrunk. Each of them fails with version 0.6.0. */
 import { suite, test } from 'node:test';
+import { COMMANDS } from './kind.ts';
 import { type Sequence, VERSION_5 } from './sequence.ts';
 import { verify } from './verify.ts';
 
@@ -69,5 +70,5 @@ const CASES: Record<string, Sequence> = {
 };
 
 suite('sequences that once failed', () => {
-  for (const [title, sequence] of Object.entries(CASES)) test(title, (t) => verify(t, sequence));
+  for (const [title, sequence] of Object.entries(CASES)) test(title, (t) => verify(t, COMMANDS, sequence));
 });

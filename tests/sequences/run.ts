@@ -26,14 +26,17 @@ export interface RunOptions {
   readonly logs?: string;
 }
 
-export interface FailedRun {
+export interface FailedRun<S> {
   readonly failure: Failure;
   /** The sequence up to the step that failed. */
-  readonly sequence: Sequence;
+  readonly sequence: S;
   readonly transcript: readonly string[];
 }
 
-export async function runSequence(sequence: Sequence, options: RunOptions): Promise<FailedRun | undefined> {
+export async function runSequence(
+  sequence: Sequence,
+  options: RunOptions,
+): Promise<FailedRun<Sequence> | undefined> {
   const { steps, ...setup } = sequence;
   const permissions = await permissionsOfNewLab(options.checkout);
   const session = new Session(setup.release ? await checkoutOf(setup.release) : options.checkout);
@@ -43,19 +46,24 @@ export async function runSequence(sequence: Sequence, options: RunOptions): Prom
     for (const step of steps) await run.take(step);
     return undefined;
   } catch (error) {
-    // The lab may not have a folder yet.
-    if (options.logs)
-      await cp(join(session.lab.folder, 'logs'), options.logs, { recursive: true }).catch(() => undefined);
-    const failure = error instanceof Failure ? error : new Failure('error', errorMessage(error));
-    return {
-      failure,
-      sequence: { ...setup, steps: steps.slice(0, run.turn) },
-      transcript: session.transcript,
-    };
+    return await failedRun(session, error, { ...setup, steps: steps.slice(0, run.turn) }, options);
   } finally {
     session.checkout = options.checkout;
     await session.remove();
   }
+}
+
+export async function failedRun<S>(
+  session: Session,
+  error: unknown,
+  sequence: S,
+  { logs }: RunOptions,
+): Promise<FailedRun<S>> {
+  // The lab may not have a folder yet.
+  if (logs) await cp(join(session.lab.folder, 'logs'), logs, { recursive: true }).catch(() => undefined);
+
+  const failure = error instanceof Failure ? error : new Failure('error', errorMessage(error));
+  return { failure, sequence, transcript: session.transcript };
 }
 
 class Run {
@@ -123,38 +131,40 @@ class Run {
   }
 
   async #checkNothingIsLeft({ setup }: Model): Promise<void> {
-    await this.#until(async () => {
-      const left = await leftoversOf(this.#session, setup.driver);
-      return [
-        left.map((detail) => ({ check: 'leftovers', detail, mayHeal: detail.startsWith('the process') })),
-      ];
-    });
+    await this.#until(async () => [await leftoversOf(this.#session, setup.driver)]);
     this.#history = { ...this.#history, members: new Map() };
   }
 
-  /** Repeats `look`, which returns the problems of each model, until one model has none. */
-  async #until(look: () => Promise<Problem[][]> | Problem[][]): Promise<Problem[][]> {
-    const counts = ({ check }: Problem) => !this.#options.ignored?.includes(check);
-    const unreadable = (error: unknown) => [
-      [{ check: 'unreadable', detail: errorMessage(error), mayHeal: true }],
-    ];
-    const startMs = performance.now();
+  #until(look: () => Promise<Problem[][]> | Problem[][]): Promise<Problem[][]> {
+    return until(look, this.#options);
+  }
+}
 
-    for (let confirmations = 0; ; ) {
-      const found: Problem[][] = await Promise.resolve().then(look).catch(unreadable);
-      const verdicts = found.map((problems) => problems.filter(counts));
-      if (verdicts.some((problems) => problems.length === 0)) return verdicts;
+/** Repeats `look`, which returns the problems of each model, until one model has none. */
+export async function until(
+  look: () => Promise<Problem[][]> | Problem[][],
+  { ignored }: RunOptions,
+): Promise<Problem[][]> {
+  const counts = ({ check }: Problem) => !ignored?.includes(check);
+  const unreadable = (error: unknown) => [
+    [{ check: 'unreadable', detail: errorMessage(error), mayHeal: true }],
+  ];
+  const startMs = performance.now();
 
-      const waitedMs = performance.now() - startMs;
-      const lasting = verdicts.map((problems) => problems.filter(({ mayHeal }) => !mayHeal));
-      const isHopeless = lasting.every((problems) => problems.length > 0);
-      confirmations = isHopeless ? confirmations + 1 : 0;
-      if (confirmations === CONFIRMATIONS || waitedMs > PATIENCE_MS) {
-        const closest = must((isHopeless ? lasting : verdicts).toSorted((a, b) => a.length - b.length)[0]);
-        throw new Failure(must(closest[0]).check, closest.map(({ detail }) => detail).join('\n'));
-      }
-      await delay(isHopeless ? 400 : Math.min(2000, 100 + waitedMs / 3));
+  for (let confirmations = 0; ; ) {
+    const found: Problem[][] = await Promise.resolve().then(look).catch(unreadable);
+    const verdicts = found.map((problems) => problems.filter(counts));
+    if (verdicts.some((problems) => problems.length === 0)) return verdicts;
+
+    const waitedMs = performance.now() - startMs;
+    const lasting = verdicts.map((problems) => problems.filter(({ mayHeal }) => !mayHeal));
+    const isHopeless = lasting.every((problems) => problems.length > 0);
+    confirmations = isHopeless ? confirmations + 1 : 0;
+    if (confirmations === CONFIRMATIONS || waitedMs > PATIENCE_MS) {
+      const closest = must((isHopeless ? lasting : verdicts).toSorted((a, b) => a.length - b.length)[0]);
+      throw new Failure(must(closest[0]).check, closest.map(({ detail }) => detail).join('\n'));
     }
+    await delay(isHopeless ? 400 : Math.min(2000, 100 + waitedMs / 3));
   }
 }
 

@@ -3,6 +3,14 @@ import type { Settings } from './settings.ts';
 
 export type Driver = 'hollow' | 'netns' | 'docker';
 
+/** What these sequences have in common with those in `data/`. */
+export interface AnySequence {
+  readonly driver: Driver;
+  readonly release?: string;
+  readonly isLight?: boolean;
+  readonly steps: readonly { readonly do: string }[];
+}
+
 export interface Sequence {
   readonly driver: Driver;
   /** The commit of the release that runs the commands until the step `update`. */
@@ -56,7 +64,7 @@ export type UserAction =
   | { readonly do: 'expose' | 'update' };
 
 export interface Interruption {
-  readonly signal: 'SIGINT' | 'SIGKILL';
+  readonly signal: 'SIGINT' | 'SIGKILL' | 'SIGSTOP';
   /** The signal is sent at the command's nth file change, connection or child process. See `interrupt.cjs`. */
   readonly at: number;
   readonly delayMs?: number;

@@ -52,6 +52,8 @@ export class Session {
   readonly uids = new Map<string, string>();
   /** The checkout whose `kubelab` runs the commands. */
   checkout: string;
+  /** The process of the latest command. */
+  commandPid: number | undefined;
   #connection: Connection | undefined;
 
   constructor(checkout: string) {
@@ -85,6 +87,7 @@ export class Session {
       ...options,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
+    this.commandPid = child.pid;
 
     const [stdout, stderr] = await Promise.all([
       text(child.stdout),
@@ -123,10 +126,11 @@ export class Session {
     this.#connection = undefined;
   }
 
-  async remove(): Promise<void> {
+  async remove(unmount?: () => Promise<void>): Promise<void> {
     this.disconnect();
     for (const name of [this.guestName, this.lab.name])
       if (existsSync(join(this.lab.home, name))) await this.kubelab(['down', `--name=${name}`]);
+    await unmount?.();
     await rm(this.lab.home, { recursive: true, force: true });
   }
 

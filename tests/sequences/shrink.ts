@@ -1,7 +1,6 @@
 /** Shrinks a failed sequence. Each attempt needs a new lab, so the largest cuts are tried first. */
-import { isValid } from './allowed.ts';
 import type { FailedRun } from './run.ts';
-import type { Sequence } from './sequence.ts';
+import type { AnySequence } from './sequence.ts';
 
 /** The fields without which a step or a sequence would mean something else, or nothing. */
 const ESSENTIAL = new Set([
@@ -16,16 +15,19 @@ const ESSENTIAL = new Set([
   'signal',
   'at',
   'isLight',
+  'is',
+  'volumes',
 ]);
 
-export async function shrink(
-  first: FailedRun,
-  run: (sequence: Sequence) => Promise<FailedRun | undefined>,
+export async function shrink<S extends AnySequence>(
+  first: FailedRun<S>,
+  isValid: (sequence: S) => boolean,
+  run: (sequence: S) => Promise<FailedRun<S> | undefined>,
   attemptsMax: number,
-): Promise<FailedRun> {
+): Promise<FailedRun<S>> {
   let best = first;
   const tried = new Set<string>();
-  const fails = async (candidate: Sequence) => {
+  const fails = async (candidate: S) => {
     const key = JSON.stringify(candidate);
     if (tried.size >= attemptsMax || tried.has(key) || !isValid(candidate)) return false;
 
@@ -37,7 +39,7 @@ export async function shrink(
   };
 
   // After a success, the next candidate has the same position, so that earlier ones are not tried again.
-  const pass = async (candidatesOf: (sequence: Sequence) => Sequence[]) => {
+  const pass = async (candidatesOf: (sequence: S) => S[]) => {
     for (let at = 0, candidate; (candidate = candidatesOf(best.sequence)[at]); )
       if (!(await fails(candidate))) at++;
   };
@@ -50,13 +52,14 @@ export async function shrink(
   return best;
 }
 
-function withoutSteps(sequence: Sequence, size: number): Sequence[] {
+function withoutSteps<S extends AnySequence>(sequence: S, size: number): S[] {
   const { steps } = sequence;
   const starts = [...steps.keys()].filter((at) => at % size === 1 % size && at + size < steps.length);
   return starts.map((at) => ({ ...sequence, steps: steps.toSpliced(at, size) }));
 }
 
-function withoutOnePart({ steps, ...setup }: Sequence): Sequence[] {
+function withoutOnePart<S extends AnySequence>(sequence: S): S[] {
+  const { steps, ...setup }: AnySequence = sequence;
   const ofSetup = smaller(setup).map((each) => ({
     ...each,
     steps: steps.filter((step) => step.do !== 'update' || each.release !== undefined),
@@ -64,7 +67,7 @@ function withoutOnePart({ steps, ...setup }: Sequence): Sequence[] {
   const ofSteps = steps.flatMap((step, at) =>
     smaller(step).map((each) => ({ ...setup, steps: steps.with(at, each) })),
   );
-  return [...ofSetup, ...ofSteps];
+  return [...ofSetup, ...ofSteps] as unknown as S[];
 }
 
 /** Returns the copies of a JSON value that lack one field or item, at any depth. */

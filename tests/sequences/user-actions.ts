@@ -95,7 +95,7 @@ export function apply(
   base: string,
   kind: string,
   name: string,
-  fields: { metadata?: object },
+  fields: { metadata?: object; spec?: object },
 ) {
   const apiVersion = base === APPS ? 'apps/v1' : 'v1';
   return session.ask<Item>({

@@ -2,6 +2,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
@@ -38,14 +39,16 @@ export interface TestImageOptions {
   readonly fillBytes?: number;
   /** The relative paths of more files, each of which contains its path. */
   readonly files?: readonly string[];
+  /** Programs of this machine to put into `/bin`, along with their libraries. */
+  readonly programs?: readonly string[];
 }
 
 export async function writeTestImage(
   path: string,
   busybox: string,
-  { name = TEST_IMAGE, fillBytes = 0, files = [] }: TestImageOptions = {},
+  { name = TEST_IMAGE, fillBytes = 0, files = [], programs = [] }: TestImageOptions = {},
 ): Promise<void> {
-  const layer = await layerOf(busybox, fillBytes, files);
+  const layer = await layerOf(busybox, fillBytes, files, programs);
   const config = configOf(layer);
   const configName = `${sha256(config)}.json`;
   const archive = pack();
@@ -106,7 +109,12 @@ export function configOf(layer: Buffer): string {
   });
 }
 
-export function layerOf(busybox: string, fillBytes: number, files: readonly string[] = []): Promise<Buffer> {
+export function layerOf(
+  busybox: string,
+  fillBytes: number,
+  files: readonly string[] = [],
+  programs: readonly string[] = [],
+): Promise<Buffer> {
   const layer = pack();
   for (const folder of ['bin', 'www', 'www/cgi-bin', 'tmp', 'etc', 'root'])
     layer.entry({ name: `${folder}/`, type: 'directory', mode: 0o755 });
@@ -120,6 +128,11 @@ export function layerOf(busybox: string, fillBytes: number, files: readonly stri
   layer.entry({ name: 'etc/passwd' }, 'root:x:0:0:root:/root:/bin/sh\nada:x:4321:4321::/tmp:/bin/sh\n');
   layer.entry({ name: 'etc/group' }, 'staff:x:5000:ada\n');
   for (const name of files) layer.entry({ name }, `${name}\n`);
+  for (const program of programs) {
+    layer.entry({ name: `bin/${basename(program)}`, mode: 0o755 }, readFileSync(program));
+    for (const library of execFileSync('ldd', [program], { encoding: 'utf8' }).match(/\/\S+/g) ?? [])
+      layer.entry({ name: library.slice(1), mode: 0o755 }, readFileSync(library));
+  }
   if (fillBytes > 0) layer.entry({ name: 'fill' }, randomBytes(fillBytes));
   layer.finalize();
   return buffer(layer);
