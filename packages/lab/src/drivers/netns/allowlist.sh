@@ -1,36 +1,42 @@
 #!/bin/sh
-# Sourced by own-files.sh in a lab that runs lessons. It hides all of the host's files from the node, except programs. It builds the lower
-# overlay layers for the node's / and /etc in the folders "base" and "base-etc". It also sets $file_systems to the allowed paths, which
-# own-files.sh mounts on top.
-# $KUBELAB_ALLOWED lists more allowed paths, one per line: Node.js and kubelab's own code.
+# Sourced by own-files.sh. It chooses the host's files that a node sees: programs, kubelab's code and public
+# settings. It builds the lower overlay layers for the node's / and /etc in the folders "base" and "base-etc",
+# and lists the allowed paths in $layers, parents first, for own-files.sh to mount on top.
 
-program_folders='/bin /sbin /lib /lib32 /lib64 /libx32 /nix/store
-  /usr/bin /usr/sbin /usr/lib /usr/lib32 /usr/lib64 /usr/libx32 /usr/libexec /usr/share /usr/include
+program_folders='/bin /sbin /lib /lib32 /lib64 /libx32 /nix/store /gnu/store /var/lib/ca-certificates
+  /usr/bin /usr/sbin /usr/lib /usr/lib32 /usr/lib64 /usr/libx32 /usr/libexec /usr/share /usr/include /usr/etc
   /usr/local/bin /usr/local/sbin /usr/local/lib /usr/local/lib64 /usr/local/libexec /usr/local/share'
 # These programs may be installed outside the folders above. In that case, the node sees only the program file, not its whole folder.
-programs='containerd containerd-shim-runc-v2 crictl ctr docker docker-init docker-proxy dockerd kubectl runc'
-etc_files='alternatives apparmor apparmor.d ca-certificates/extracted crypto-policies debian_version ethertypes gai.conf host.conf hosts
-  inputrc iproute2 ld.so.cache ld.so.conf ld.so.conf.d ld-musl-*.path localtime mime.types nsswitch.conf os-release pki/ca-trust/extracted
-  pki/tls/cert.pem pki/tls/certs/ca-bundle.crt pki/tls/openssl.cnf protocols services ssl/cert.pem ssl/certs ssl/openssl.cnf terminfo timezone'
+programs='conmon containerd containerd-shim-runc-v2 crictl crio ctr docker docker-init docker-proxy dockerd
+  helm ip ip6tables ipset iptables ipvsadm kubectl nft pinns runc'
+package_databases='/var/lib/alternatives /var/lib/apt /var/lib/dpkg /var/lib/pacman /var/lib/pam /var/lib/rpm /var/lib/ucf'
+etc_files=.
 
-must mkdir -m 755 base base-etc
-must cd base
-must mkdir -p dev etc home media mnt opt proc run srv sys usr/local/bin var/cache var/lib var/log
-must mkdir -m 1777 tmp var/tmp
-must mkdir -m 700 root
-must ln -s ../run ../run/lock var
-must cd ..
+if [ -n "${KUBELAB_FOR_LESSONS:-}" ]; then
+  package_databases=
+  etc_files='alternatives apparmor apparmor.d ca-certificates/extracted crypto-policies debian_version ethertypes gai.conf host.conf hosts
+    inputrc iproute2 ld.so.cache ld.so.conf ld.so.conf.d ld-musl-*.path localtime mime.types nsswitch.conf os-release pki/ca-trust/extracted
+    pki/tls/cert.pem pki/tls/certs/ca-bundle.crt pki/tls/openssl.cnf protocols services ssl/cert.pem ssl/certs ssl/openssl.cnf terminfo timezone'
+fi
 
-# Files that are not world-readable are left out, such as a private key in ssl/certs.
-(cd /etc && find $etc_files ! -type l ! -perm -o=r -prune -o -print0 2>/dev/null | tar -cf - --null --no-recursion -T -) |
-  tar -xf - -C base-etc || must false "copying files of /etc"
-# Copy only the system accounts, without password hashes or group members.
-awk -F: -v OFS=: '$3 < 1000 || $3 == 65534 { $2 = "x"; print }' /etc/passwd >base-etc/passwd
-awk -F: -v OFS=: '$3 < 1000 || $3 == 65534 { print $1, "x", $3, "" }' /etc/group >base-etc/group
-printf '%s\n' "$servers" >base-etc/resolv.conf
-target=/etc/resolv.conf
-echo "$name" >base-etc/hostname
-ln -s ../proc/self/mounts base-etc/mtab
+# Recreates the symbolic links on the way to a host path, such as /bin -> usr/bin, and sets $real to the path without them.
+copy_links() {
+  rest=$1 real=
+  while [ -n "$rest" ]; do
+    step=${rest%%/*}
+    rest=${rest#"$step"} rest=${rest#/}
+    case $step in
+      '' | .) continue ;;
+      ..) real=${real%/*}; continue ;;
+    esac
+    if [ ! -L "$real/$step" ] || [ ! -e "$real/$step" ]; then real=$real/$step; continue; fi
+
+    link=$(readlink "$real/$step")
+    [ -L "base$real/$step" ] || { must mkdir -p "base$real"; must cp -PT "$real/$step" "base$real/$step"; }
+    case $link in /*) real= ;; esac
+    rest=$link/$rest
+  done
+}
 
 allowed=
 is_allowed() {
@@ -41,42 +47,82 @@ $allowed
 END
   return 1
 }
-# Makes a host path visible to the node by creating a mount point for it. A link such as /bin -> usr/bin is recreated instead.
-allow() {
-  [ -e "$1" ] && ! is_allowed "$1" || return 0
-  allowed="$allowed
-$1"
-  must mkdir -p "base${1%/*}"
-  case $([ ! -L "$1" ] || [ ! -d "$1" ] || readlink -f "$1") in
-    /usr/*) [ ! -d "base$1" ] || rmdir "base$1"; must ln -sr "base$(readlink -f "$1")" "base$1"; return ;;
-  esac
-  if [ -d "$1" ]; then must mkdir -p "base$1"; else must touch "base$1"; fi
-  mounts="$mounts
-allowed $(printf %s "$1" | sed 's/\\/\\0134/g')"
+
+add_layer() {
+  if [ -d "$2" ]; then must mkdir -p "base$2"; else must mkdir -p "base${2%/*}"; must touch "base$2"; fi
+  layers="$layers
+$1 $2"
 }
 
-mounts=
-for path in $program_folders; do allow "$path"; done
-while IFS= read -r path; do
-  allow "$path"
-  # Node.js from a package manager such as Homebrew keeps its libraries next to the binary.
-  [ -f "$path" ] && [ -x "$path" ] || continue
-  for library in $(ldd "$path" 2>/dev/null | grep -o '/[^ ]*'); do allow "$library"; done
-done <<END
-$KUBELAB_ALLOWED
-END
-for program in $programs; do
-  path=$(command -v "$program") || continue
-  case $path in /*) allow "$path"; allow "$(readlink -f "$path")" ;; esac
+allow() {
+  [ -e "$1" ] || return 0
+  copy_links "$1"
+  ! is_allowed "$real" || return 0
+  allowed="$allowed
+$real"
+
+  each_part "$real" allow_part
+}
+allow_part() {
+  if [ -L "$1" ]; then must mkdir -p "base${1%/*}"; cp -PT "$1" "base$1"; else add_layer host "$1"; fi
+}
+
+allow_program() {
+  case $1 in /*) ;; *) return 0 ;; esac
+  copy_links "$1"
+  ! is_allowed "$real" || return 0
+  allow "$1"
+
+  # A program from a package manager such as Homebrew has its libraries in that manager's folder.
+  for library in $(ldd "$1" 2>/dev/null | grep -o '/[^ ]*'); do allow "$library"; done
+}
+
+must mkdir -m 755 base base-etc
+for path in /dev /etc /home /media /mnt /opt /proc /run /srv /sys /usr/local/bin /var/cache/apt /var/lib /var/log \
+  /root:700 /tmp:1777 /var/tmp:1777; do
+  copy_links "${path%:*}"
+  must mkdir -p "base$real"
+  case $path in *:*) must chmod "${path#*:}" "base$real" ;; esac
 done
-[ ! -d "$KUBELAB_BUNDLES" ] || must mkdir -p "base$(readlink -f "$KUBELAB_BUNDLES")"
+must ln -s ../run ../run/lock base/var
+
+# Files that are not world-readable are left out, and so is the configuration of a cluster that runs on the host.
+(cd /etc && find $etc_files \( -path ./kubernetes -o ! -type l ! -perm -o=r \) -prune -o -print0 2>/dev/null |
+  tar -cf - --null --no-recursion -T - 2>/dev/null) | tar -xpf - --no-same-owner -C base-etc || must false "copying files of /etc"
+must cd base-etc
+must rm -f passwd group shadow sudoers resolv.conf hostname mtab
+# Copy only the system accounts, without password hashes or group members.
+awk -F: -v OFS=: '$3 < 1000 || $3 == 65534 { $2 = "x"; print }' /etc/passwd >passwd
+awk -F: -v OFS=: '$3 < 1000 || $3 == 65534 { print $1, "x", $3, "" }' /etc/group >group
+# su and sudo fail without these two files.
+[ -n "${KUBELAB_FOR_LESSONS:-}" ] ||
+  (umask 337 && sed 's/:.*/:*:::::::/' passwd >shadow && echo 'root ALL=(ALL:ALL) ALL' >sudoers)
+printf '%s\n' "${servers:-}" >resolv.conf
+echo "$name" >hostname
+ln -s ../proc/self/mounts mtab
+must cd ..
+
+layers=
+for path in $program_folders $package_databases; do allow "$path"; done
+
+# kubelab is either installed in a node_modules folder, or runs from a checkout, which also has the user's other files.
+own_code=$(readlink -f "$scripts/../../../../..")
+case $own_code in */node_modules/*) allow "${own_code%%/node_modules/*}/node_modules" ;; esac
+for part in packages node_modules proto dist package.json; do allow "$own_code/$part"; done
+[ ! -d "$KUBELAB_BUNDLES" ] || { copy_links "$KUBELAB_BUNDLES"; must mkdir -p "base$real"; }
+
+# The node's command is Node.js.
+allow_program "${1:-}"
+for program in $programs; do allow_program "$(command -v "$program")"; done
+
+# The node's flags name the lab's folder as the user did.
+copy_links "$data"
 
 # The node also sees file systems that are mounted inside an allowed folder.
 while read -r type escaped; do
   path=$(printf '%b' "$escaped")
-  [ -z "$path" ] || [ -e "base$path" ] || ! is_allowed "$path" || mounts="$mounts
-$type $escaped"
+  [ ! -e "$path" ] || [ -e "base$path" ] || ! is_allowed "$path" || layers="$layers
+$type $path"
 done <<END
 $file_systems
 END
-file_systems=$mounts

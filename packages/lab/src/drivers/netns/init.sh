@@ -17,10 +17,8 @@ servers=$(cat "$names" 2>/dev/null)
 # The supervisor's name server forwards to whichever servers the host currently uses, so it replaces them.
 if [ -n "${KUBELAB_NAME_SERVER:-}" ]; then
   servers=$(echo "nameserver $KUBELAB_NAME_SERVER"; echo "$servers" | grep -E '^(search|domain|options)[[:space:]]')
-  names=
 fi
 unset KUBELAB_NAME_SERVER
-target=$(readlink -f /etc/resolv.conf)
 
 . "$(dirname "$0")/own-files.sh"
 
@@ -30,18 +28,8 @@ unset XDG_RUNTIME_DIR DBUS_SESSION_BUS_ADDRESS NOTIFY_SOCKET
 # Unset TMPDIR in a user namespace, where an overlay cannot write below folders whose owner is not mapped.
 [ -d "${TMPDIR:-}" ] && [ -z "$in_user_namespace" ] || unset TMPDIR
 
-# /etc/resolv.conf is often a link into /run, which is now empty.
-case "$target" in
-  /run/*)
-    mkdir -p "${target%/*}"
-    printf '%s\n' "$servers" > "$target" ;;
-  *)
-    if [ "$names" != /etc/resolv.conf ]; then
-      printf '%s\n' "$servers" > /run/resolv.conf
-      [ -e "$target" ] || touch "$target"
-      mount --bind /run/resolv.conf "$target"
-    fi ;;
-esac
+# Releases until 0.7.0 created an empty mount point here, which would hide the name servers.
+[ -s /etc/resolv.conf ] || printf '%s\n' "$servers" >/etc/resolv.conf
 
 . "$scripts/cgroup.sh"
 

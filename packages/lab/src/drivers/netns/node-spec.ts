@@ -1,4 +1,3 @@
-import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { controlPlaneNodes } from '../../core/control-plane-pods.ts';
 import { memberCommand } from '../../core/member-command.ts';
@@ -10,7 +9,7 @@ import { kubelabCommand } from '../../self.ts';
 import type { DriverLab } from '../driver.ts';
 import { nodeNamespace } from './network.ts';
 
-/** A marker file that `own-files.sh` creates on a node after it has hidden all of the host's files except the program folders. */
+/** A marker file that `own-files.sh` creates on a node that has the shorter allowlist of lessons. */
 export const ALLOWLIST_MARK = '/run/kubelab/allowlist';
 
 const INIT = fileURLToPath(new URL('init.sh', import.meta.url));
@@ -54,7 +53,7 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
     args: [...start, entry.command, ...entry.args],
     env: {
       ...(hasOwnCgroups && { KUBELAB_OWN_CGROUPS: 'yes' }),
-      KUBELAB_ALLOWED: isLessonLab(plan) ? ownCode(INIT).join('\n') : '',
+      KUBELAB_FOR_LESSONS: isLessonLab(plan) ? 'yes' : '',
       KUBELAB_MOUNTS: (node.node?.mounts ?? []).map((mount) => hostPathOf(mount, folder.path)).join('\n'),
       KUBELAB_BUNDLES:
         entry.args.flatMap((word) => /^\/.*\/\.cache\/members(?=\/)/.exec(word) ?? [])[0] ?? '',
@@ -63,15 +62,4 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
     cgroup,
     stopTimeoutMs: 20_000,
   };
-}
-
-/**
- * Returns the paths that a node needs to run kubelab: Node.js, and either the `node_modules` that kubelab is installed in or the checkout's
- * code.
- */
-function ownCode(init: string): string[] {
-  const root = resolve(init, '../../../../../..');
-  const installedIn = /^.*?\/node_modules(?=\/)/.exec(root) ?? [];
-  const parts = ['packages', 'node_modules', 'proto', 'dist', 'package.json'].map((name) => join(root, name));
-  return [...installedIn, ...parts, process.execPath];
 }

@@ -1,9 +1,10 @@
 #!/bin/sh
-# Sourced by init.sh in the node's mount namespace. It gives the node its own root file system: an overlay of the host's files, whose
-# changes are stored in the node's data folder. $name and $data must be set. $hidden is empty if the node may see its lab's whole folder.
+# Sourced by init.sh in the node's mount namespace. It gives the node its own root file system: an overlay of the host's programs (see
+# allowlist.sh), whose changes are stored in the node's data folder. $name and $data must be set. $hidden is empty if the node may see the
+# folders of all members of its lab.
 # $KUBELAB_MOUNTS lists the host paths that the node may write to, one per line. They are staged in /run/kubelab/mounts.
 # $KUBELAB_BUNDLES is a folder that the host changes while the node runs. It is bind-mounted, because an overlay would not show the changes.
-# If $KUBELAB_ALLOWED is set, the node sees only the host's programs: see allowlist.sh.
+# If $KUBELAB_FOR_LESSONS is set, the node sees less of /etc, and no package database.
 
 must() { "$@" || { echo "error: cannot set up the node's own file system: $* failed" >&2; exit 1; }; }
 
@@ -27,14 +28,12 @@ must mount --bind .. kept
 in_user_namespace=
 [ ! -e /proc/self/uid_map ] || grep -q 4294967295 /proc/self/uid_map || in_user_namespace=yes
 
-lower_root=/ lower_etc=/etc
-if [ -n "${KUBELAB_ALLOWED:-}" ]; then
-  . "$scripts/allowlist.sh"
-  lower_root=base lower_etc=base-etc
-elif [ -n "$in_user_namespace" ]; then
-  . "$scripts/locked-mounts.sh"
-  lower_root=base lower_etc=base-etc
-fi
+# Prints the folder that stores the changes of the overlay at this path. The root's path is empty.
+changes_of() { if [ -z "$1" ]; then echo files/root; else echo "files/$(printf %s "$1" | sha256sum | cut -c 1-12)"; fi; }
+
+. "$scripts/locked-mounts.sh"
+. "$scripts/allowlist.sh"
+[ ! -d kept/files/root ] || . "$scripts/earlier-layers.sh"
 
 overlay() { # host folder (lower layer), folder for changes (upper layer), mount point
   if [ ! -d "kept/$2" ]; then
@@ -51,7 +50,7 @@ bind_read_only() { mount --bind "$1" "root$1" && mount -o remount,bind,ro "root$
 # Some file systems, such as NFS or a container's own overlay, cannot be the upper layer of an overlay. In that case, changes are kept in
 # memory.
 in_memory=
-if overlay $lower_root files/root root && mkdir root/.kubelab-probe 2>/dev/null; then
+if overlay base files/root root && mkdir root/.kubelab-probe 2>/dev/null; then
   rmdir root/.kubelab-probe
 else
   echo "warning: $data cannot hold an overlay: what is written to the node's own files only lasts until it stops" >&2
@@ -59,24 +58,23 @@ else
   export KUBELAB_KUBELET_LOST_PATH_WARNING="which is lost when the node stops, because KUBELAB_HOME cannot hold an overlay file system"
   umount root 2>/dev/null
   must umount kept
-  must overlay $lower_root files/root root
+  must overlay base files/root root
 fi
-must overlay $lower_etc etc root/etc
+must overlay base-etc etc root/etc
 # Static pod manifests may be written while the node is down, so they must stay on disk.
 [ -z "$in_memory" ] || { must mkdir -p root/etc/kubernetes; must mount --bind ../etc/kubernetes root/etc/kubernetes; }
 
-while read -r type escaped; do
-  path=$(printf '%b' "$escaped")
+while read -r type path; do
   # Skip missing paths. The mount may be hidden by another mount, or the node may have removed its mount point.
   [ -n "$path" ] && [ -e "root$path" ] && [ -e "$path" ] || continue
+  if [ "$type" = own ]; then must overlay "base$path" "$(changes_of "$path")" "root$path"; continue; fi
   if [ -d "$path" ] && [ "$type" != squashfs ]; then
-    key=$(printf %s "$path" | sha256sum | cut -c 1-12)
-    overlay "$path" "files/$key" "root$path" 2>/dev/null && continue
+    overlay "$path" "$(changes_of "$path")" "root$path" 2>/dev/null && continue
   fi
   # Use a read-only bind mount for a single file, or for a file system that does not support overlays, such as vfat.
   bind_read_only "$path" || umount "root$path" 2>/dev/null
 done <<END
-$file_systems
+$layers
 END
 
 # A new sysfs lists the node's network interfaces. The kernel may refuse one in a user namespace, where the node then shares the host's.
@@ -95,6 +93,9 @@ must mount -t tmpfs -o mode=755 tmpfs root/run
 must mkdir -p root/run/lock root/run/kubelab/mounts root/run/machine
 [ ! -d "$KUBELAB_BUNDLES" ] || must bind_read_only "$(readlink -f "$KUBELAB_BUNDLES")"
 
+# The node copies the reference plugins from here to its own /opt/cni/bin.
+[ ! -d /opt/cni/bin ] || { must mkdir root/run/kubelab/host-cni; must mount --bind -o ro /opt/cni/bin root/run/kubelab/host-cni; }
+
 index=0
 while IFS= read -r path; do
   [ -n "$path" ] || continue
@@ -108,6 +109,7 @@ END
 
 # A node sees only its own part of the lab's folder. That folder holds the private keys of all nodes and components, which a pod could
 # otherwise read through a hostPath volume.
+! is_allowed "${lab%/*}" || must mount -t tmpfs -o mode=700,size=1m tmpfs "root${lab%/*}"
 if [ -n "$hidden" ]; then
   must mkdir -p "root$lab"
   must mount -t tmpfs -o mode=700,size=1m tmpfs "root$lab"
@@ -126,6 +128,6 @@ must cd /
 must umount --lazy /run/machine
 rmdir /run/machine
 # Lessons wait for this marker file. It signals that the node can no longer see the host's files.
-[ -z "${KUBELAB_ALLOWED:-}" ] || : >/run/kubelab/allowlist
+[ -z "${KUBELAB_FOR_LESSONS:-}" ] || : >/run/kubelab/allowlist
 cd "$started_in" 2>/dev/null || true
-unset KUBELAB_ALLOWED KUBELAB_MOUNTS KUBELAB_BUNDLES
+unset KUBELAB_FOR_LESSONS KUBELAB_MOUNTS KUBELAB_BUNDLES

@@ -8,23 +8,48 @@ import { suite, test } from 'node:test';
 const skip = spawnSync('unshare', ['--mount', 'true']).status !== 0 && 'mount namespaces need root';
 
 /**
- * A shell script that sets up a test host, with a separate file system mounted on a folder named "my, home". It defines the function
- * `node NAME SCRIPT`, which starts a node and runs SCRIPT on it.
+ * A shell script that sets up a test host. Its home folder "my, home" is a separate file system, and has a checkout
+ * of kubelab. It defines the function `node NAME SCRIPT`, which starts a node and runs SCRIPT on it.
  */
 const MACHINE = `
 set -e
-mkdir "my, home" given && mount -t tmpfs -o mode=1777 tmpfs "my, home"
-echo machine | tee old > "my, home/old"
+mkdir "my, home" given && mount -t tmpfs tmpfs "my, home"
+export top=$PWD user="$PWD/my, home" checkout="$PWD/my, home/kubelab"
+mkdir -p "$checkout/packages/lab/src/drivers" && cp -R "$0" "$checkout/packages/lab/src/drivers/netns"
+echo machine | tee old "$user/old" "$checkout/old" > "$checkout/packages/file"
 node() {
   name=$1 data=$PWD/$home/lab/data/$1 hidden=yes KUBELAB_MOUNTS=$(printf '%s\\n' "$PWD/given" "$PWD/new") \\
-    unshare --mount sh -c '. "$0"; eval "$1"' "$script" "$2"
+    unshare --mount $options sh -c '. "$0"; eval "$1"' "$script" "$2"
 }
-home=. script=$0
+home=. options= script=$checkout/packages/lab/src/drivers/netns/own-files.sh
 `;
+
+/** Creates marker files on temporary mounts in the test's own mount namespace, so that the real host is not changed. */
+const MARKERS = `
+  mount -t tmpfs tmpfs given && mkdir given/upper given/work
+  mount -t overlay -o lowerdir=/etc,upperdir=given/upper,workdir=given/work overlay /etc
+  for folder in /srv /mnt /var/log /usr/src; do [ ! -d $folder ] || mount -t tmpfs tmpfs $folder; done
+  mkdir -p other-lab /etc/ssh /etc/ssl/certs /etc/kubernetes
+  markers="/srv/marker /mnt/marker /var/log/marker /usr/src/marker /etc/ssh/marker /etc/ssl/certs/marker"
+  markers="$markers /etc/kubernetes/marker $PWD/other-lab/marker"
+  for path in $markers /etc/public; do echo $path > $path; done
+  chmod 600 /etc/ssl/certs/marker /etc/ssh/marker
+  echo marker:x:1234:1234::/:/bin/sh >> /etc/passwd
+  echo 'root:marker:::::::' > /etc/shadow
+  export markers
+`;
+
+/** Prints the markers and the user's files that a node can see. */
+const FIND_MARKERS = `ls -d $markers "$top/old" "$user/old" "$checkout/old" 2>/dev/null
+  grep -s marker /etc/passwd /etc/shadow`;
+
+const hasUserNamespaces = spawnSync('unshare', ['--user', '--map-root-user', 'true']).status === 0;
+/** The ways to run a node, with the options of `unshare` for each. */
+const USERS = { root: '', ...(hasUserNamespaces && { 'a user namespace': '--user --map-root-user' }) };
 
 function onMachine(script: string): string {
   const cwd = mkdtempSync(join(tmpdir(), 'kubelab-test-'));
-  const words = ['--mount', 'sh', '-c', MACHINE + script, join(import.meta.dirname, 'own-files.sh')];
+  const words = ['--mount', 'sh', '-c', MACHINE + script, import.meta.dirname];
   try {
     return execFileSync('unshare', words, { cwd, encoding: 'utf8', stdio: 'pipe' });
   } finally {
@@ -33,13 +58,62 @@ function onMachine(script: string): string {
 }
 
 suite('the files of a netns node', { skip }, () => {
-  test("a node's files start as a copy of the host's, and its changes are invisible to the host and other nodes", () => {
+  for (const [user, options] of Object.entries(USERS)) {
+    test(`with ${user}, a node sees programs, kubelab's code and public settings, but none of the user's files`, () => {
+      const seen = onMachine(`${MARKERS} options='${options}'
+        mkdir "$checkout/packages/inner" && mount -t tmpfs tmpfs "$checkout/packages/inner"
+        echo inner > "$checkout/packages/inner/file"
+        node a '${FIND_MARKERS}
+          cat "$checkout/packages/file" "$checkout/packages/inner/file" /etc/public; id -un; echo x | awk 1' | xargs`);
+      assert.equal(seen, 'machine inner /etc/public root x\n');
+    });
+
+    test(`with ${user}, a node keeps what it wrote when it had an overlay for each of the host's file systems`, () => {
+      // In a user namespace, each folder at the top had its own overlay.
+      const usr = options === '' ? 'root/usr' : '$(key /usr)';
+      const seen = onMachine(`${MARKERS} options='${options}'
+        key() { printf %s "$1" | sha256sum | cut -c 1-12; }
+        write() { mkdir -p "lab/data/a/files/$1" && echo $2 > "lab/data/a/files/$1/written"; }
+        write root top; write ${usr}/share program; write "$(key /srv)" mounted
+        write "$(key "$user")" home; write "$(key "$user")/kubelab/packages" code
+        for run in 1 2; do
+          node a '${FIND_MARKERS}
+            for folder in "" /usr/share /srv "$user" "$checkout/packages"; do cat "$folder/written"; done' | xargs
+        done`);
+      assert.equal(seen, 'top program mounted home code\n'.repeat(2));
+    });
+  }
+
+  test("a node's changes persist across its runs, and are invisible to the host and other nodes", () => {
+    const paths = '/kubelab-test /etc/kubelab-test /usr/local/bin/kubelab-test';
     const seen = onMachine(`
-      node a 'echo a | tee -a old >> "my, home/old"; stat -c %a "my, home"'
-      node b 'rm old; cat "my, home/old"'
-      node a 'cat old "my, home/old"' | xargs
-      cat old "my, home/old" | xargs`);
-    assert.equal(seen, '1777\nmachine\nmachine a machine a\nmachine machine\n');
+      node a 'echo a | tee ${paths} "$user/old" >> "$checkout/packages/file"'
+      node b 'cat ${paths} "$checkout/packages/file" 2>/dev/null' | xargs
+      node a 'cat ${paths} "$user/old" "$checkout/packages/file"' | xargs
+      cat ${paths} "$user/old" "$checkout/packages/file" 2>/dev/null | xargs`);
+    assert.equal(seen, 'machine\na a a a machine a\nmachine machine\n');
+  });
+
+  test("a node finds its data through a link to kubelab's home, and no other lab in an allowed folder", () => {
+    const seen = onMachine(`
+      mkdir -p "$checkout/packages/labs/other" && ln -s "$checkout/packages/labs" link
+      home=link node a 'echo a > "$data/file"; ls "$checkout/packages/labs"'
+      cat link/lab/data/a/file`);
+    assert.equal(seen, 'lab\na\n');
+  });
+
+  test('a node of an installed kubelab sees its dependencies, but not the project around them', () => {
+    const seen = onMachine(`
+      mkdir -p "$user/node_modules/dependency" && mv "$checkout" "$user/node_modules"
+      script=$user/node_modules/\${script#"$user"} node a 'ls "$user" "$user/node_modules"' | grep -v : | xargs`);
+    assert.equal(seen, 'node_modules dependency kubelab\n');
+  });
+
+  test("in a lab for lessons, a node sees only the listed files of the host's /etc", () => {
+    const seen = onMachine(`${MARKERS}
+      KUBELAB_FOR_LESSONS=yes node a '${FIND_MARKERS}
+        ls -d /etc/public /etc/shadow /var/lib/dpkg /run/kubelab/allowlist 2>/dev/null; id -un'`);
+    assert.equal(seen, '/run/kubelab/allowlist\nroot\n');
   });
 
   test("a node's sysfs lists its own interfaces, and its /sys/fs/bpf is not shared with the host or other nodes", () => {
@@ -63,37 +137,5 @@ suite('the files of a netns node', { skip }, () => {
       home=box node a 'echo a > old; cat old' 2>&1 | tail -n 2
       cat old`);
     assert.match(seen, /only lasts until it stops\na\nmachine\n$/);
-  });
-});
-
-suite("a node's files in a lesson lab", { skip }, () => {
-  /** Creates marker files on temporary mounts in the test's own mount namespace, so that the real host is not changed. */
-  const MARKERS = `
-    mkdir code code/inner && mount -t tmpfs tmpfs given && mkdir given/upper given/work
-    mount -t overlay -o lowerdir=/etc,upperdir=given/upper,workdir=given/work overlay /etc
-    for folder in /srv /mnt /var/log /usr/src; do [ ! -d $folder ] || mount -t tmpfs tmpfs $folder; done
-    mount -t tmpfs tmpfs code/inner
-    mkdir -p other-lab /etc/ssh /etc/ssl/certs
-    markers="/srv/marker /mnt/marker /var/log/marker /usr/src/marker /etc/marker /etc/ssh/marker /etc/ssl/certs/marker $PWD/other-lab/marker"
-    for path in $markers code/file code/inner/file; do echo $path > $path; done
-    chmod 600 /etc/ssl/certs/marker
-    echo marker:x:1234:1234::/:/bin/sh >> /etc/passwd
-    export markers KUBELAB_ALLOWED=$PWD/code top=$PWD
-  `;
-
-  test("with an allowlist, a node sees only the host's programs and the allowlisted paths", () => {
-    const seen = onMachine(`${MARKERS}
-      node a 'ls -d $markers /etc/shadow "$top/old" "$top/my, home" 2>/dev/null; grep marker /etc/passwd
-        cat "$top/code/file" "$top/code/inner/file"; id -un; echo x | awk 1; ls /run/kubelab/allowlist'`);
-    assert.equal(seen, 'code/file\ncode/inner/file\nroot\nx\n/run/kubelab/allowlist\n');
-  });
-
-  test("with an allowlist, a node's file changes persist across its runs and do not affect the host", () => {
-    const paths = '/kubelab-test /etc/kubelab-test /usr/local/bin/kubelab-test';
-    const seen = onMachine(`${MARKERS}
-      node a 'echo a | tee ${paths} >> "$top/code/file"'
-      node a 'cat ${paths} "$top/code/file"' | xargs
-      cat code/file ${paths} 2>/dev/null || true`);
-    assert.equal(seen, 'a a a code/file a\ncode/file\n');
   });
 });
