@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
@@ -124,6 +124,16 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
       '*.conf',
     ];
     assert.equal(await lab.kubectlOk(['exec', 'collector', '--', ...find]), '');
+  });
+
+  test("a pod that mounts the node's root folder cannot read the user's files", async () => {
+    const planted = join(lab.home, 'id_planted');
+    writeFileSync(planted, 'planted');
+
+    for (const path of [planted, import.meta.filename]) {
+      const { stderr } = await lab.kubectl(['exec', 'collector', '--', 'cat', `/machine${path}`]);
+      assert.match(stderr, /No such file/);
+    }
   });
 
   test('files that a pod or a shell writes stay on the node, and do not appear on the host', async () => {
