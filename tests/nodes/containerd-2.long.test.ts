@@ -18,7 +18,8 @@ expectWarnings(FAILING_PODS);
 const PROGRAMS = join(ROOT, '.cache/containerd/bin');
 const env = { PATH: `${PROGRAMS}:${process.env.PATH}` };
 const KUBELAB = join(ROOT, 'kubelab');
-const REGISTRY = [process.execPath, join(ROOT, 'tests/support/loopback-registry.ts')];
+const SUPPORT = join(ROOT, 'tests/support');
+const REGISTRY = [process.execPath, join(SUPPORT, 'loopback-registry.ts')];
 const [PUBLIC, PRIVATE] = ['127.0.0.1:5001/web:gzip', '127.0.0.1:5002/web:zstd'];
 const SMALL = ['--driver=netns', '--nodes=1', '--etcd=1', '--apiservers=1', '--timings=kubernetes'];
 const WAIT_MS = 120_000;
@@ -74,6 +75,7 @@ suite('a lab on containerd 2', { timeout: 900_000, skip }, () => {
         apiVersion: 'kind.x-k8s.io/v1alpha4',
         kind: 'Cluster',
         containerdConfigPatches: [patch],
+        nodes: [{ extraMounts: [{ hostPath: SUPPORT, containerPath: SUPPORT, readOnly: true }] }],
       }),
     );
     await lab.ok(['up', ...SMALL, `--config=${config}`], { env, timeoutMs: 400_000 });

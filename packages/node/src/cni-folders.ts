@@ -18,8 +18,10 @@ export const BRIDGE_PLUGIN = fileURLToPath(new URL('cni-bridge.sh', import.meta.
 export const STANDARD_CNI: CniFolders = { programs: '/opt/cni/bin', config: '/etc/cni/net.d' };
 /** The CNI reference plugins. Flannel and other network plugins call them, but expect them to be installed already. */
 const REFERENCE_PLUGINS = ['bandwidth', 'bridge', 'host-local', 'loopback', 'portmap', 'ptp'];
+/** Where a `netns` node sees the host's `/opt/cni/bin`. */
+const HOST_PLUGINS = '/run/kubelab/host-cni';
 /** The folders in which the packages of kubeadm, Debian and Fedora install the reference plugins. */
-const PACKAGE_FOLDERS = [STANDARD_CNI.programs, '/usr/lib/cni', '/usr/libexec/cni'];
+const PACKAGE_FOLDERS = [STANDARD_CNI.programs, HOST_PLUGINS, '/usr/lib/cni', '/usr/libexec/cni'];
 
 /**
  * Bind-mounts the standard CNI folders from the node's data folder, so that an installed plugin survives when
