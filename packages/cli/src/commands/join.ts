@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ConfigMap, getCondition, lacksCniPlugin, Node } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
@@ -100,7 +99,7 @@ export const join = defineCommand({
     const folderName = flags.name === COMMON.name.default ? name : flags.name;
     const folder = new LabFolder(folderName);
     await using _lock = await takeCreationLock(folder, tell);
-    if (existsSync(folder.path))
+    if (!(await folder.isVacant()))
       throw new UsageError(`${folder.path} already exists`, 'choose another --name');
     const addresses = nodes.flatMap(({ status }) => (status?.addresses ?? []).map((each) => each.address));
     const { memberCidr } = info;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
@@ -121,6 +121,24 @@ suite('claims on ports, networks and names', () => {
     );
     assert.deepEqual(await folder.remove(), []);
     assert.equal(await readFile(join(folder.path, 'thesis.txt'), 'utf8'), 'years of work');
+  });
+
+  test("what a tunnel, kubectl or a killed command has left neither blocks a lab's name nor outlasts the lab", async () => {
+    const folder = new LabFolder('x', await home());
+    const uuid = crypto.randomUUID();
+    const left = ['tunnels.json', `tunnels.json.${uuid}`, `kubeconfig.${uuid}`, `proxy.json.${uuid}.new`];
+    const leave = async () => {
+      for (const name of left) await writeFile(join(folder.path, name), '{}');
+      await symlink('kubelab:host:1', join(folder.path, 'kubeconfig.lock'));
+    };
+    await mkdir(folder.path);
+    await leave();
+    assert.ok(await folder.isVacant());
+
+    await folder.create({ version: 1, plan: await claim(folder), down: [] });
+    assert.ok(!(await readdir(folder.path)).includes('tunnels.json'));
+    await leave();
+    assert.deepEqual(await folder.remove(), []);
   });
 
   test("HOME-1 the user's own files in a lab's folder survive the lab's removal", async () => {

@@ -32,6 +32,11 @@ const OWN_ENTRIES = [
   STATE_FILE,
   COPY_FILE,
 ];
+/**
+ * Files that are worthless without their lab, and that nobody else would keep in such a folder. Finder writes
+ * the last one.
+ */
+const SCRAPS = ['tunnels.json', 'kubeconfig.lock', '.DS_Store'];
 /** The maximum length of a Unix socket's path, minus the characters that Node adds. */
 const SOCKET_PATH_MAX = 100;
 /** The lab's name becomes part of host names, cgroups and interfaces. */
@@ -122,17 +127,20 @@ export class LabFolder {
         `${this.path} is the folder of the Compose lab`,
         'choose another --name, or another KUBELAB_HOME',
       );
-    const stranger = (await readdir(this.path)).find((entry) => !OWN_ENTRIES.includes(targetOfDraft(entry)));
+    const stranger = (await readdir(this.path)).find(
+      (entry) => !OWN_ENTRIES.includes(entry) && !isScrap(entry),
+    );
     if (stranger === undefined) return;
     throw new UsageError(
       `${this.path} is not a lab's folder: it contains "${stranger}"`,
-      'choose another --name, or another KUBELAB_HOME',
+      `move "${stranger}" elsewhere, or choose another name or KUBELAB_HOME`,
     );
   }
 
   async create(state: LabState): Promise<void> {
     await this.requireOwn();
     await makeFolder(this.path, { mode: 0o700 });
+    await this.#removeScraps();
     // The state is written first, because it marks the folder as a lab's.
     await this.write(state);
     for (const folder of ['logs', 'members', 'data', 'images']) {
@@ -145,10 +153,14 @@ export class LabFolder {
     return (await this.readCopy()) !== undefined;
   }
 
-  /** Reports whether the folder is missing, or contains nothing but an interrupted write of the state. */
+  /** Reports whether the folder is missing, or contains nothing but what interrupted commands leave behind. */
   async isVacant(): Promise<boolean> {
     const entries = (await readdir(this.path).catch(ifMissing)) ?? [];
-    return entries.every((entry) => entry !== STATE_FILE && targetOfDraft(entry) === STATE_FILE);
+    return entries.every(isScrap);
+  }
+
+  async #removeScraps(): Promise<void> {
+    for (const entry of (await readdir(this.path)).filter(isScrap)) await removeTree(join(this.path, entry));
   }
 
   /** Returns undefined if there is no such lab. Throws if the state file is damaged or has an unknown version. */
@@ -215,10 +227,8 @@ export class LabFolder {
    */
   async remove(): Promise<string[]> {
     if (!(await this.isLab())) return [];
-    const drafts = (await readdir(this.path)).filter(
-      (entry) => entry !== targetOfDraft(entry) && OWN_ENTRIES.includes(targetOfDraft(entry)),
-    );
-    for (const entry of [...drafts, ...OWN_ENTRIES]) await removeTree(join(this.path, entry));
+    await this.#removeScraps();
+    for (const entry of OWN_ENTRIES) await removeTree(join(this.path, entry));
     await rm(this.socket, { force: true });
     const others = await readdir(this.path);
     if (others.length === 0) await rmdir(this.path);
@@ -233,6 +243,13 @@ export class LabFolder {
       await rmdir(dirname(this.path)).catch(harmless('at worst an empty folder remains'));
     return [];
   }
+}
+
+/** Reports whether the entry is one of `SCRAPS`, or is left from an interrupted write of one of the lab's files. */
+function isScrap(entry: string): boolean {
+  // The temporary file of `writeUserFile` ends with a UUID.
+  const target = targetOfDraft(entry).replace(/\.[\da-f-]{36}$/, '');
+  return SCRAPS.includes(target) || (target !== entry && OWN_ENTRIES.includes(target));
 }
 
 function parseState(text: string): LabState | undefined {

@@ -9,7 +9,7 @@ const inOwnNetwork = (commands: readonly string[], ...words: string[]) =>
     encoding: 'utf8',
   });
 const skip =
-  inOwnNetwork([interfaceWith('a', '10.89.1.1/24')], 'true').status !== 0 && 'needs a network namespace';
+  inOwnNetwork([interfaceWith('probe0', '10.89.1.1/24')], 'true').status !== 0 && 'needs a network namespace';
 
 /** Returns the result of a call, or its error message, on a host that these commands have set up. */
 function resultOf(call: string, ...commands: string[]): string {
