@@ -7,7 +7,7 @@ import { documentPaths, read, ROOT } from './excerpts.ts';
 
 const INDEX = 'docs/README.md';
 const DIFFERENCES = 'docs/reference/differences.md';
-const DOCUMENTS = globSync(['*.md', '{docs,lessons,bench,tests}/**/*.md', 'packages/*/README.md'], {
+const DOCUMENTS = globSync(['*.md', '{docs,lessons,bench,tests}/**/*.md', 'packages/{,*/}README.md'], {
   cwd: ROOT,
 });
 

@@ -3,8 +3,10 @@
  * This is a separate program because components change process-wide settings, even to print their help.
  */
 import { main } from '@kubelab/cli';
-import { COMPONENTS } from '@kubelab/lab/self';
 import { COMMANDS } from '../packages/cli/src/commands/index.ts';
+
+/** The components that have an upstream counterpart. The other programs of a lab are internal. */
+const COMPONENTS = ['etcd-lite', 'apiserver', 'scheduler', 'controller-manager', 'kubelet', 'kube-proxy'];
 
 for (const name of process.argv[2] === 'commands' ? Object.keys(COMMANDS) : COMPONENTS) {
   process.stdout.write(`=== ${name}\n`);

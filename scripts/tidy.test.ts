@@ -55,18 +55,20 @@ const LAYERS: Readonly<Record<string, number>> = {
   cli: 8,
 };
 
+const PACKAGE_NAMES = readdirSync(PACKAGES).filter((name) => name !== 'README.md');
+
 const LINE_LENGTH_MAX = 140;
 const MODE_TESTS_MAX = 25;
 
 /** The folders that have a README of their own. */
-const DOCUMENTED = [...readdirSync(PACKAGES).map((pkg) => `packages/${pkg}`), 'tests/sim'];
+const DOCUMENTED = [...PACKAGE_NAMES.map((pkg) => `packages/${pkg}`), 'tests/sim'];
 
 const everything = readSourceFiles(ROOT);
 const files = everything.filter(({ path }) => /^packages\/[^/]+\/src\//.test(path));
 const sources = files.filter(({ isTest }) => !isTest);
 
 /** The files that the packages export. */
-const entryFiles = readdirSync(PACKAGES).flatMap((pkg) => {
+const entryFiles = PACKAGE_NAMES.flatMap((pkg) => {
   const { exports } = JSON.parse(readFileSync(join(PACKAGES, pkg, 'package.json'), 'utf8')) as {
     exports: Record<string, string>;
   };
@@ -80,7 +82,11 @@ function packageOf(specifier: string): string | undefined {
 
 suite('tidy', () => {
   test('every package has a layer and a README', () => {
-    for (const pkg of readdirSync(PACKAGES)) {
+    for (const pkg of PACKAGE_NAMES) {
+      assert.ok(
+        readFileSync(join(PACKAGES, 'README.md'), 'utf8').includes(`[${pkg}](`),
+        `packages/README.md must list ${pkg}`,
+      );
       assert.ok(LAYERS[pkg] !== undefined, `${pkg} has no layer`);
       assert.ok(existsSync(join(PACKAGES, pkg, 'README.md')), `${pkg} has no README.md`);
     }

@@ -14,9 +14,10 @@ function manifest(folder: string): Manifest {
   return JSON.parse(readFileSync(join(ROOT, folder, 'package.json'), 'utf8')) as Manifest;
 }
 
+const PACKAGES = readdirSync(join(ROOT, 'packages')).filter((name) => name !== 'README.md');
+
 test('the root package.json lists every external dependency of the workspace packages', () => {
-  const needed = readdirSync(join(ROOT, 'packages'))
-    .map((name) => manifest(`packages/${name}`))
+  const needed = PACKAGES.map((name) => manifest(`packages/${name}`))
     .flatMap(({ dependencies = {} }) => Object.entries(dependencies))
     .filter(([name]) => !/^(@kubelab\/|raft-consensus$)/.test(name))
     // The package contains the texts from these, which `descriptions.ts` extracts.
@@ -37,9 +38,8 @@ test('the root package.json lists every external dependency of the workspace pac
 });
 
 test('only the root package can be published', () => {
-  const names = readdirSync(join(ROOT, 'packages'));
   assert.deepEqual(
-    names.filter((name) => manifest(`packages/${name}`).private !== true),
+    PACKAGES.filter((name) => manifest(`packages/${name}`).private !== true),
     [],
   );
   assert.notEqual(manifest('.').private, true);
