@@ -5,7 +5,7 @@
 export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = {
   apiserver: [
     // Helpers
-    ['core', 'context.ts', 'parse-yaml.ts'],
+    ['core', 'context.ts'],
     ['flag-files.ts', 'outbound', 'reload-metrics.ts'],
     // Data
     ['store', 'versions'],

@@ -248,8 +248,8 @@ suite('crashtest', { concurrency: 2, skip: withoutKubectl }, () => {
       check: 'rm "$TMPDIR/running"',
       fault: { type: 'crash', at: moment('create', 'secrets', 'Secret db-tls') },
     };
-    // Write the file as a Windows editor would: UTF-16 with a byte order mark and CRLF.
-    await writeFile(join(folder, 'replay.json'), `\ufeff${JSON.stringify(file)}\r\n`, 'utf16le');
+    // Write the file as a Windows editor would: with a byte order mark and CRLF.
+    await writeFile(join(folder, 'replay.json'), `\ufeff${JSON.stringify(file)}\r\n`);
     const { stdout, stderr } = await crashtest(
       folder,
       '--json',

@@ -75,7 +75,7 @@ suite('the node image', { skip, timeout: 1_800_000 }, () => {
         response.writeHead(404).end();
       });
       await mkdir(join(clone, 'images/certs'));
-      await writeFile(join(clone, 'images/certs/Our CA.crt'), `\uFEFF${mirror.authority}`, 'utf16le');
+      await writeFile(join(clone, 'images/certs/Our CA.crt'), `\uFEFF${mirror.authority}`);
       await writeFile(join(clone, '.npmrc'), `//${mirror.host}/:_authToken=secret\r\nfetch-retries=0\r\n`);
       const args = {
         NODE_BASE: await baseImage(() => undefined),

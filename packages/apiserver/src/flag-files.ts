@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
-import { decodeText, textEncodingOf } from '@kubelab/component-base/text';
+import { decodeText } from '@kubelab/component-base/text';
 import type { Context } from './context.ts';
 
 const RELOAD_EVERY_MS = 10_000;
@@ -45,17 +45,16 @@ export function followFile(
   const follow = async (): Promise<void> => {
     for (;;) {
       await clock.sleep(RELOAD_EVERY_MS, signal);
-      const next = await readFile(path).then(
-        (bytes) => new TextDecoder(textEncodingOf(bytes)).decode(bytes),
-        (error: unknown) => {
+      const next = await readFile(path)
+        .then((bytes) => decodeText(bytes, path))
+        .catch((error: unknown) => {
           if (!isUnreadable)
             log.error(`cannot read the ${what}, keeping the previous one`, {
               path,
               err: errorMessage(error),
             });
           return undefined;
-        },
-      );
+        });
       isUnreadable = next === undefined;
       if (next === undefined || next === seen) continue;
       seen = next;

@@ -1,9 +1,7 @@
 /** Reads a component's `--config` file in Kubernetes' configuration format, as YAML or JSON. */
-import { createRequire } from 'node:module';
+import { parseConfig } from '@kubelab/api/config-file';
 import { mergePatch } from '@kubelab/api/merge-patch';
 import type { ConfigFile, FlagSpecs } from '@kubelab/component-base';
-import { withLineFeeds } from '@kubelab/component-base/text';
-import type * as Yaml from 'yaml';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -64,9 +62,7 @@ export function configReader({
 }
 
 function parsed(text: string): Fields {
-  // The YAML parser is loaded on demand, because most processes start without a configuration file.
-  const { parse } = createRequire(import.meta.url)('yaml') as typeof Yaml;
-  const config: unknown = parse(withLineFeeds(text), { logLevel: 'error' }) ?? {};
+  const config = parseConfig(text);
   if (!isMap(config)) throw new Error('it must be a map of fields');
   return config;
 }

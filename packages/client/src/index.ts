@@ -7,7 +7,6 @@ export { createInformerFactory } from './informer/factory.ts';
 export { indexByLabels, indexBySelector } from './informer/label-indexes.ts';
 export { Reflector, type ReflectorStore } from './informer/reflector.ts';
 export { type ClientGroup, createClient, createClientGroup } from './kube-client.ts';
-export { parseConfig, readConfigFile } from './config-file.ts';
 export { inClusterConfig, type KubeconfigOptions, loadKubeconfig } from './kubeconfig.ts';
 export { runLeaderElection } from './leader-election/leader-election.ts';
 export { LEADERSHIP_LOST, leaderElectionFlags, whileLeading } from './leader-election/while-leading.ts';

@@ -1,22 +1,15 @@
 import assert from 'node:assert/strict';
-import { suite, test } from 'node:test';
+import { test } from 'node:test';
 import { decodeText } from './text.ts';
 
-suite('reads text files in common encodings', () => {
-  const utf16 = Buffer.from('\u{feff}kind: Grüße', 'utf16le');
-  const cases: readonly (readonly [string, Buffer, string])[] = [
-    ['UTF-8', Buffer.from('kind: Grüße'), 'kind: Grüße'],
-    ['UTF-8 with a byte-order mark', Buffer.from('\u{feff}kind: Grüße'), 'kind: Grüße'],
-    ['UTF-16, little-endian', utf16, 'kind: Grüße'],
-    ['UTF-16, big-endian', Buffer.from(utf16).swap16(), 'kind: Grüße'],
-    ['UTF-16 without a byte-order mark', Buffer.from('kind: Grüße', 'utf16le'), 'kind: Grüße'],
-    ['one letter', Buffer.from('x'), 'x'],
-    ['nothing', Buffer.alloc(0), ''],
-  ];
-  for (const [title, bytes, want] of cases)
-    test(title, () => assert.equal(decodeText(bytes, 'a.yaml'), want));
+test('decodeText reads UTF-8, with or without a byte-order mark', () => {
+  for (const mark of ['', '\u{feff}'])
+    assert.equal(decodeText(Buffer.from(`${mark}Grüße`), 'a.yaml'), 'Grüße');
+  assert.equal(decodeText(Buffer.alloc(0), 'a.yaml'), '');
+});
 
-  test('decodeText rejects a Latin-1 file with a "not UTF-8" error that names the file', () => {
-    assert.throws(() => decodeText(Buffer.from('Grüße', 'latin1'), 'a.yaml'), /a\.yaml is not UTF-8 text/);
-  });
+test('decodeText rejects other encodings with an error that names the file and the cause', () => {
+  const utf16 = ['\u{feff}kind: A', 'kind: A'].map((text) => Buffer.from(text, 'utf16le'));
+  for (const bytes of [Buffer.from('Grüße', 'latin1'), ...utf16])
+    assert.throws(() => decodeText(bytes, 'a.yaml'), /a\.yaml is not UTF-8 text/);
 });

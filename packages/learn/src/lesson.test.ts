@@ -63,11 +63,8 @@ test('lessons are ordered by structure.json, or by name without one', () => {
   assert.throws(() => foldersNamed(join(course, 'c/e')), /no lesson or folder named/);
 });
 
-test('files with a byte-order mark, in UTF-16 or with CRLF are read like plain UTF-8', () => {
-  const index = Buffer.from(
-    '\ufeff{"title":"Ü","details":{"assets":{"host01":[{"file":"a.sh"}]}}}',
-    'utf16le',
-  );
+test('files with a byte-order mark or CRLF are read like plain UTF-8', () => {
+  const index = '\ufeff{"title":"Ü","details":{"assets":{"host01":[{"file":"a.sh"}]}}}';
   const script = '\ufeff#!/bin/sh\r\ntrue\r\n';
   const lesson = readLesson(
     write({ 'course/index.json': index, 'course/v.sh': script, 'course/assets/a.sh': script }),

@@ -149,7 +149,7 @@ export function isVisibleIn(path: string, folder: string): boolean {
     .some((part) => part.startsWith('.'));
 }
 
-/** Reads a text file in any common encoding, and converts its line endings to LF for bash. */
+/** Reads a text file, and converts its line endings to LF for bash. */
 export function readTextFile(path: string): string {
   if (statSync(path).size > TEXT_BYTES_MAX)
     throw new Error(`${path} is larger than ${TEXT_BYTES_MAX >> 10} KiB`);

@@ -1,8 +1,7 @@
 /** Decides which lessons need the user's consent, and collects their files for the consent prompt. */
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { attempt, ifMissing } from '@kubelab/component-base';
-import { decodeText } from '@kubelab/component-base/text';
+import { ifMissing } from '@kubelab/component-base';
 import { type Driver, riskNotice } from './core/risks.ts';
 import { isBuiltIn, isFile, isVisibleIn, type Lesson, readAssets, readLessonFile } from './lesson.ts';
 import { readTrusted } from './records.ts';
@@ -55,6 +54,7 @@ function ifValid<T>(read: () => T): T | undefined {
   }
 }
 
+/** Drops zero bytes, because bash ignores them and kubectl reads UTF-16, so they must not hide a risk. */
 function textOf(bytes: Buffer): string {
-  return attempt(() => decodeText(bytes, '')) ?? bytes.toString('latin1');
+  return bytes.toString().replaceAll('\0', '');
 }

@@ -156,9 +156,9 @@ suite('lab PKI', () => {
       `# direct: https://127.0.0.1:64430\r\n${text.replaceAll('"', '').replace('kubernetes-admin', 'renamed')}`;
     await ensureLabPki(own, small, Date.UTC(2030, 0));
     const first = await readFile(path, 'utf8');
-    await writeFile(path, `\uFEFF${edited(first)}`, 'utf16le');
+    await writeFile(path, `\uFEFF${edited(first)}`);
     await ensureLabPki(own, small, Date.UTC(2030, 1));
-    assert.equal(await readFile(path, 'utf16le'), `\uFEFF${edited(first)}`);
+    assert.equal(await readFile(path, 'utf8'), `\uFEFF${edited(first)}`);
 
     const moved = { ...small, publicServer: 'https://127.0.0.1:7443' };
     await ensureLabPki(own, moved, Date.UTC(2031, 0));

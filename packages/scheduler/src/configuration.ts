@@ -1,4 +1,4 @@
-import { readConfigFile } from '@kubelab/client';
+import { readConfigFile } from '@kubelab/api/config-file';
 
 /** The part of `KubeSchedulerConfiguration` (kubescheduler.config.k8s.io/v1) that has an effect. */
 export interface SchedulerConfiguration {

@@ -318,12 +318,9 @@ describe('API-5 decoding adds missing required fields with empty values', () => 
 
 describe('YAML text encodings', () => {
   const text = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\ndata: {a: größer}\n';
-  const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
   const bodies: [string, Uint8Array][] = [
     ['UTF-8', Buffer.from(text)],
     ['UTF-8 with a byte-order mark and CRLF', Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`)],
-    ['UTF-16 little-endian', utf16],
-    ['UTF-16 big-endian', Buffer.from(utf16).swap16()],
   ];
   for (const [name, body] of bodies) {
     test(`a YAML body is decoded from ${name}`, () => {
@@ -332,10 +329,10 @@ describe('YAML text encodings', () => {
     });
   }
 
-  test('a Latin-1 YAML body is rejected as not UTF-8, and the error gives the line number', () => {
+  test('a Latin-1 YAML body is rejected as not UTF-8', () => {
     assert.throws(
       () => decodeObject(Buffer.from(text, 'latin1'), 'application/yaml'),
-      /yaml: line 4: the text is not UTF-8/,
+      /yaml: the text is not UTF-8/,
     );
   });
 });

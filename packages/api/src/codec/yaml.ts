@@ -1,9 +1,9 @@
 /**
- * Parses a YAML body with one document. Like Kubernetes, it follows YAML 1.1 (`yes` is true, `0644` is octal), but reads dates and base-60
+ * Parses YAML. Like Kubernetes, it follows YAML 1.1 (`yes` is true, `0644` is octal), but reads dates and base-60
  * numbers as strings.
  */
 import { createRequire } from 'node:module';
-import { assert, errorMessage } from '@kubelab/component-base';
+import { errorMessage, must } from '@kubelab/component-base';
 import { withLineFeeds } from '@kubelab/component-base/text';
 import type * as Yaml from 'yaml';
 import { DecodeError } from '../schema/decode-error.ts';
@@ -22,8 +22,13 @@ export function yaml(): typeof Yaml {
   return library;
 }
 
-/** Parses a YAML document. Throws DecodeError if it is invalid. */
+/** Parses the first document, as the API server does with a body. Throws DecodeError if it is invalid. */
 export function parseYaml(text: string): Parsed {
+  const [first] = parseYamlDocuments(text);
+  return must(first, 'the YAML composer always returns a document');
+}
+
+export function* parseYamlDocuments(text: string): Generator<Parsed> {
   const { Composer, LineCounter } = yaml();
   const lines = new LineCounter();
   // The library's own check for duplicate keys takes quadratic time, so it is turned off.
@@ -34,8 +39,12 @@ export function parseYaml(text: string): Parsed {
     uniqueKeys: false,
     intAsBigInt: true,
   } as const;
-  const [document] = new Composer(options).compose(tokensOf(withLineFeeds(text), lines), true, text.length);
-  assert(document !== undefined, 'the YAML composer always returns a document');
+  const tokens = tokensOf(withLineFeeds(text), lines);
+  for (const document of new Composer(options).compose(tokens, true, text.length))
+    yield valueOf(document, lines);
+}
+
+function valueOf(document: Yaml.Document, lines: Yaml.LineCounter): Parsed {
   const [error] = document.errors;
   if (error !== undefined) {
     const { line, col } = lines.linePos(error.pos[0]);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { parseConfig } from '@kubelab/api/config-file';
 import { type WebhookCredentials, webhookCredentialsOf } from '../outbound/credentials.ts';
-import { parse } from '../parse-yaml.ts';
 import { type EventLimit, eventLimitsOf } from './event-rate-limit.ts';
 import { type ImagePolicyConfig, imagePolicyConfigOf } from './image-policy-webhook.ts';
 import { type LimitedResource, limitedResourcesOf } from './limited-resources.ts';
@@ -45,14 +45,14 @@ const READERS: Readonly<Record<string, Read>> = {
 export function readAdmissionConfiguration(file: string | undefined): AdmissionConfiguration {
   if (file === undefined) return {};
   const readFile = (path: string) => readFileSync(resolve(dirname(file), path));
-  const config = (parse(readFileSync(file)) ?? {}) as { kind?: string; plugins?: Plugin[] };
+  const config = parseConfig(readFileSync(file)) as { kind?: string; plugins?: Plugin[] };
   if (config.kind !== 'AdmissionConfiguration')
     throw new Error('expected kind AdmissionConfiguration of apiserver.config.k8s.io/v1');
   const read = (config.plugins ?? []).map(({ name = '', path, configuration }) => {
     const reader = Object.hasOwn(READERS, name) ? READERS[name] : undefined;
     if (reader === undefined)
       throw new Error(`plugins: ${JSON.stringify(name)} takes no configuration in kubelab`);
-    return reader(path === undefined ? configuration : parse(readFile(path)), readFile);
+    return reader(path === undefined ? configuration : parseConfig(readFile(path)), readFile);
   });
   return Object.assign({}, ...read) as AdmissionConfiguration;
 }

@@ -1,3 +1,4 @@
+import { parseConfig } from '@kubelab/api/config-file';
 import {
   dns1123SubdomainErrors,
   type FieldError,
@@ -10,7 +11,6 @@ import {
 import { pathMatches } from '@kubelab/api/rbac';
 import type { RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
-import { parse } from '../parse-yaml.ts';
 
 const LEVELS = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;
 const STAGES = ['RequestReceived', 'ResponseStarted', 'ResponseComplete', 'Panic'] as const;
@@ -48,7 +48,7 @@ export class AuditPolicy {
 
   /** Parses the policy. Throws an Error that identifies the invalid field. */
   constructor(text: string) {
-    const policy = (parse(text) ?? {}) as {
+    const policy = parseConfig(text) as {
       apiVersion?: string;
       kind?: string;
       rules?: Rule[];

@@ -1,3 +1,4 @@
+import { parseConfig } from '@kubelab/api/config-file';
 import {
   dns1123SubdomainErrors,
   duplicate,
@@ -15,7 +16,6 @@ import { expressionProblems } from '../core/expression-problems.ts';
 import { reviewVersionOf } from '../core/review-version.ts';
 import { checkConfiguration, type Shape } from '../core/unknown-fields.ts';
 import { remoteOf } from '../outbound/json-client.ts';
-import { parse } from '../parse-yaml.ts';
 import { AUTHORIZATION_MODES, type AuthorizationMode } from './modes.ts';
 import type { WebhookAuthorizerConfig } from './webhook.ts';
 
@@ -71,7 +71,7 @@ const REQUEST = new Environment({ variables: { request: DYN } });
 
 /** Reads `--authorization-config`. Throws an Error that names the invalid fields. */
 export function authorizersOf(text: string, readFile: (path: string) => Buffer): AuthorizerEntry[] {
-  const config = (parse(text) ?? {}) as {
+  const config = parseConfig(text) as {
     apiVersion?: string;
     kind?: string;
     authorizers?: readonly Entry[];

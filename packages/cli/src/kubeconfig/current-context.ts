@@ -62,7 +62,9 @@ async function readContexts(lab: DriverLab, files: readonly string[]) {
 async function mergeFiles(files: readonly string[]) {
   const read = async (file: string): Promise<Kubeconfig> => {
     const text = await savedText(file);
-    return (text && (await (await import('@kubelab/client')).parseConfig(text))) || {};
+    if (text === '') return {};
+    const { parseConfig } = await import('@kubelab/api/config-file');
+    return parseConfig(text, { allowsDuplicateKeys: true }) as Kubeconfig;
   };
   const configs =
     (await Promise.all(files.map(read)).catch(harmless('kubectl cannot use a broken kubeconfig either'))) ??

@@ -1,5 +1,6 @@
 /** Formats and prints the output of `kubelab learn`. */
-import { oneLine, table, terminalText, WITHIN_LESSON } from '@kubelab/learn';
+import { table } from '@kubelab/inspect/plain-text';
+import { oneLine, terminalText, WITHIN_LESSON } from '@kubelab/learn';
 import type { CourseRow, CurrentLesson, TextNode } from '@kubelab/ui-common/lesson';
 import { commandLines } from '../core/text.ts';
 import { kubelabHere } from '../terminal.ts';
@@ -31,7 +32,10 @@ export function showCourse(rows: readonly CourseRow[], lab: string, present: str
     passedCount === stepCount && stepCount > 0 ? 'done' : `${passedCount}/${stepCount}`;
   const open = rows.find(({ name }) => name === present) ?? rows.find((row) => passed(row) !== 'done');
   print(
-    table([['LESSON', 'STEPS', 'TITLE'], ...rows.map((row) => [oneLine(row.name), passed(row), row.title])]),
+    table([
+      ['LESSON', 'STEPS', 'TITLE'],
+      ...rows.map((row) => [oneLine(row.name), passed(row), row.title]),
+    ]).trimEnd(),
     open === undefined
       ? ''
       : `"${learnCommand(lab, oneLine(open.name))}" ${open.name === present ? 'resumes the current lesson' : 'starts the next lesson'}.`,

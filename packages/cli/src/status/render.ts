@@ -1,3 +1,4 @@
+import { styleText } from 'node:util';
 import { isPodReady, type Pod } from '@kubelab/api';
 import { listNames } from '@kubelab/lab/plan';
 import { counted } from '../core/text.ts';
@@ -8,8 +9,16 @@ type Palette = typeof PLAIN;
 
 const plain = (text: string) => text;
 export const PLAIN = { good: plain, bad: plain, busy: plain, faint: plain, strong: plain };
-const sgr = (code: number) => (text: string) => `\x1b[${code}m${text}\x1b[0m`;
-export const COLOUR: Palette = { good: sgr(32), bad: sgr(31), busy: sgr(33), faint: sgr(2), strong: sgr(1) };
+// The caller has already decided that the output takes colours.
+const styled = (style: Parameters<typeof styleText>[0]) => (text: string) =>
+  styleText(style, text, { validateStream: false });
+export const COLOUR: Palette = {
+  good: styled('green'),
+  bad: styled('red'),
+  busy: styled('yellow'),
+  faint: styled('dim'),
+  strong: styled('bold'),
+};
 
 /** If the lab has more nodes than this, nodes in the same state share a line. */
 const SINGLE_NODES_MAX = 20;

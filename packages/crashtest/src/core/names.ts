@@ -43,7 +43,7 @@ function recurring(names: readonly string[]): Set<string> {
  * Secrets `one-tls` and `two-tls` get the same id.
  */
 export function generalizing(names: readonly string[]): (id: string) => string {
-  const patterns = names.toSorted((a, b) => b.length - a.length).map((name) => name.replace(/\W/g, '\\$&'));
+  const patterns = names.toSorted((a, b) => b.length - a.length).map((name) => RegExp.escape(name));
   const varying = new RegExp(`\\b(${[...patterns, '\\d+'].join('|')})\\b`, 'g');
   return (id) => id.replace(varying, '*');
 }

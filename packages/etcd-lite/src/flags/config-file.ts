@@ -1,6 +1,5 @@
 import type { FlagSpec, FlagSpecs, Notice } from '@kubelab/component-base';
 import { errorMessage } from '@kubelab/component-base/errors';
-import { withLineFeeds } from '@kubelab/component-base/text';
 import { canonical, type Given } from './go-flags.ts';
 import { ConfigError } from './config-error.ts';
 
@@ -35,14 +34,11 @@ export async function readConfigFile(
   path: string,
   text: string,
 ): Promise<{ readonly given: Given; readonly notices: readonly Notice[] }> {
-  // Load the YAML parser on demand, because it uses half a megabyte of memory.
-  const { parseAllDocuments } = await import('yaml');
+  // Load the parser on demand, because most members have no configuration file.
+  const { parseConfig } = await import('@kubelab/api/config-file');
   let content: unknown;
   try {
-    // Go's parser only reads the first document. A file that ends with "---" has a second, empty one.
-    const document = parseAllDocuments(withLineFeeds(text))[0];
-    if (document?.errors[0] !== undefined) throw document.errors[0];
-    content = document?.toJS() ?? {};
+    content = parseConfig(text);
   } catch (error) {
     throw new ConfigError(`${path}: ${errorMessage(error)}`);
   }

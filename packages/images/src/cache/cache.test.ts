@@ -337,7 +337,7 @@ test('the least recently used image is evicted, but not the layers that it share
 
 test('the limit can be saved by any editor, and an invalid one is an error', async (t) => {
   const { cache } = await setUp(t);
-  await writeFile(join(cache.path, 'limit'), Buffer.from('\uFEFF2Ki\r\n', 'utf16le'));
+  await writeFile(join(cache.path, 'limit'), '\uFEFF2Ki\r\n');
   assert.equal(await cache.limit(), 2048);
   await writeFile(join(cache.path, 'limit'), 'lots');
   await assert.rejects(cache.limit(), /must contain a size/);

@@ -172,7 +172,7 @@ function pathMatch(
 
   // ingress-nginx compares such a path as a string, so `/ind` also matches `/index.html`.
   if (isNginx && pathType === 'ImplementationSpecific' && /[^/]$/.test(path))
-    return { type: 'regex', path, pattern: new RegExp(`^${path.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&')}`) };
+    return { type: 'regex', path, pattern: new RegExp(`^${RegExp.escape(path)}`) };
   return pathType === 'Exact' ? { type: 'exact', path } : { type: 'prefix', path };
 }
 

@@ -3,7 +3,6 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 /** Parses an `htpasswd` file into a map from user names to password hashes. */
 export function readHtpasswd(text: string): ReadonlyMap<string, string> {
   const entries = text
-    .replace(/^\uFEFF/, '')
     .split(/\r?\n/)
     .map((line) => line.trim())
     .filter((line) => line !== '' && !line.startsWith('#'))

@@ -4,7 +4,7 @@ import { credentialsFor, parseDockerConfig } from './credentials.ts';
 
 test('pull secret entries are matched most specific first, with wildcards and in both Docker config formats', () => {
   const login = (username: string) => ({ auth: Buffer.from(`${username}:p:w`).toString('base64') });
-  const file = (auths: Record<string, unknown>) => parseDockerConfig(JSON.stringify({ auths }));
+  const file = (auths: Record<string, unknown>) => parseDockerConfig(Buffer.from(JSON.stringify({ auths })));
   const names = (image: string, ...configs: ReturnType<typeof file>[]) =>
     credentialsFor(
       image,
@@ -25,7 +25,8 @@ test('pull secret entries are matched most specific first, with wildcards and in
   assert.deepEqual(names('r.corp.example/app', pattern), ['corp']);
   assert.deepEqual(names('r.corp.example:5000/app', pattern), ['port']);
   assert.deepEqual(names('a.r.corp.example/app', pattern), []);
-  assert.deepEqual(names('quay.io/x', parseDockerConfig(JSON.stringify({ 'quay.io': login('old') }))), [
-    'old',
-  ]);
+  assert.deepEqual(
+    names('quay.io/x', parseDockerConfig(Buffer.from(JSON.stringify({ 'quay.io': login('old') })))),
+    ['old'],
+  );
 });

@@ -14,8 +14,8 @@ export type Auths = Readonly<Record<string, AuthEntry>>;
 const HUB_KEYS = new Set(['index.docker.io', 'docker.io', 'registry-1.docker.io']);
 
 /** Parses the content of a secret: `.dockerconfigjson` contains `auths`, the older `.dockercfg` only the entries themselves. */
-export function parseDockerConfig(text: string): Auths {
-  const config = JSON.parse(text.replace(/^\uFEFF/, '')) as { auths?: Auths } & Auths;
+export function parseDockerConfig(bytes: Uint8Array): Auths {
+  const config = JSON.parse(new TextDecoder().decode(bytes)) as { auths?: Auths } & Auths;
   return config.auths ?? config;
 }
 
@@ -80,6 +80,6 @@ function hostMatches(pattern: string, host: string): boolean {
 }
 
 function labelMatches(pattern: string, label: string): boolean {
-  const parts = pattern.split('*').map((part) => part.replace(/[.+?^${}()|[\]\\]/g, '\\$&'));
+  const parts = pattern.split('*').map((part) => RegExp.escape(part));
   return new RegExp(`^${parts.join('.*')}$`, 'i').test(label);
 }

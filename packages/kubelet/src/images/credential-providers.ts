@@ -5,7 +5,7 @@
 import { execFile } from 'node:child_process';
 import { readdir, stat } from 'node:fs/promises';
 import { basename, join, resolve as resolvePath } from 'node:path';
-import { readConfigFile } from '@kubelab/client';
+import { readConfigFile } from '@kubelab/api/config-file';
 import { attempt, type Clock, errorMessage, parseDuration } from '@kubelab/component-base';
 import { type Auths, credentialsFor, matchesImage, NODE_UID, type PullSecret } from '../core/credentials.ts';
 import { registryOf, repositoryOf } from '../core/image-names.ts';

@@ -261,9 +261,7 @@ export class ImageManager {
     const configs = secrets.flatMap((secret) => {
       const text = secret?.data?.[CREDENTIAL_KEYS.get(secret.type ?? '') ?? ''];
       if (secret === undefined || text === undefined) return [];
-      return [
-        { uid: secret.metadata.uid, auths: parseDockerConfig(Buffer.from(text, 'base64').toString('utf8')) },
-      ];
+      return [{ uid: secret.metadata.uid, auths: parseDockerConfig(Buffer.from(text, 'base64')) }];
     });
     const { credentialFolders = [], credentialProviders } = this.#options;
     const warn = (message: string) =>

@@ -1,6 +1,7 @@
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ifMissing } from '@kubelab/component-base/errors';
 import { credentialsFor, NODE_UID, parseDockerConfig, type PullSecret } from '../core/credentials.ts';
-import { readState } from '../files.ts';
 
 /**
  * Returns the node's own credentials for an image, from the first usable Docker configuration file in
@@ -13,9 +14,9 @@ export async function nodeCredentials(
 ): Promise<PullSecret[]> {
   for (const file of ['config.json', '.dockercfg'].flatMap((name) => folders.map((at) => join(at, name)))) {
     try {
-      const text = await readState(file);
-      if (text !== undefined)
-        return credentialsFor(image, [{ uid: NODE_UID, auths: parseDockerConfig(text) }]);
+      const bytes = await readFile(file).catch(ifMissing);
+      if (bytes !== undefined)
+        return credentialsFor(image, [{ uid: NODE_UID, auths: parseDockerConfig(bytes) }]);
     } catch (error) {
       // The parser's message is left out, because it quotes the file.
       const why = (error as NodeJS.ErrnoException).code ?? 'not a Docker configuration file';

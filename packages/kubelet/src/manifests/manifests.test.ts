@@ -39,8 +39,7 @@ const origin = { source: 'file', nodeName: 'node-1', place: '/m/web.yaml' } as c
 const namesOf = async (bytes: Uint8Array) =>
   (await readManifest(bytes, origin)).map(({ metadata }) => metadata.name);
 
-test('manifests may be YAML or JSON, with byte-order marks, CRLF, UTF-16 or trailing separators', async () => {
-  const utf16 = Buffer.from(`\uFEFF${MANIFEST}`, 'utf16le');
+test('manifests may be YAML or JSON, with byte-order marks, CRLF or trailing separators', async () => {
   const json = JSON.stringify({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -55,7 +54,6 @@ test('manifests may be YAML or JSON, with byte-order marks, CRLF, UTF-16 or trai
     Buffer.from(
       '---\nmetadata: {name: web}\napiVersion: v1\nkind: Pod\nspec: {containers: [{name: a, image: i}]}',
     ),
-    utf16,
     Buffer.from(`---\n${MANIFEST}---\n`),
     Buffer.from(json),
   ];

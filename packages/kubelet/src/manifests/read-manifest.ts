@@ -12,7 +12,7 @@ export interface ManifestOrigin {
 }
 
 /**
- * Reads the pods of a manifest: a Pod or a PodList in YAML or JSON, in UTF-8 or UTF-16. As upstream, unknown fields are ignored. They are
+ * Reads the pods of a manifest: a Pod or a PodList in YAML or JSON. As upstream, unknown fields are ignored. They are
  * added to `ignored`.
  */
 export async function readManifest(

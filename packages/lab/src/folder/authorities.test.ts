@@ -18,10 +18,11 @@ suite("the machine's certificate authorities", () => {
     return readCertificates(join(folder, 'ca.crt'));
   };
 
-  test('certificate files are read in any encoding, and private keys in them are never returned', () => {
+  test('certificate files are read as PEM or DER, and private keys in them are never returned', () => {
     const windows = `\uFEFF${cert.replaceAll('\n', '\r\n')}`;
-    const files = [cert, windows, Buffer.from(windows, 'utf16le'), new X509Certificate(cert).raw, key + cert];
+    const files = [cert, windows, new X509Certificate(cert).raw, key + cert];
     for (const content of files) assert.deepEqual(read(content), [cert]);
+    assert.throws(() => read(Buffer.from(windows, 'utf16le')), /must be saved as UTF-8/);
     assert.throws(() => read(key), /ca\.crt contains no certificate/);
   });
 

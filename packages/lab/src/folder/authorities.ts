@@ -28,15 +28,16 @@ export function authoritiesOfCheckout(folder = CHECKOUT_FOLDER): string[] {
   return names.toSorted().flatMap((name) => readCertificates(join(folder, name)));
 }
 
-/** Returns a file's certificates in PEM format. The file may be PEM in any text encoding, or DER. */
+/** Returns a file's certificates in PEM format. The file may be PEM or DER. */
 export function readCertificates(path: string): string[] {
   const bytes = readFileSync(path);
-  // Removing the zero bytes turns UTF-16 into ASCII.
-  const found = certificatesIn(bytes.toString('latin1').replaceAll('\0', ''));
+  const found = certificatesIn(bytes.toString());
   try {
     return found.length > 0 ? found : [new X509Certificate(bytes).toString()];
   } catch (error) {
-    throw new Error(`${path} contains no certificate in PEM or DER format`, { cause: error });
+    throw new Error(`${path} contains no certificate in PEM or DER format (PEM must be saved as UTF-8)`, {
+      cause: error,
+    });
   }
 }
 

@@ -1,6 +1,6 @@
 /** The data model for a learner's progress, and the formats of progress reports. This module is pure. */
 import type { Page } from './scenario.ts';
-import { table } from './terminal-text.ts';
+import { table } from '@kubelab/inspect/plain-text';
 
 export const PROGRESS_VERSION = 1;
 
@@ -83,7 +83,7 @@ export const REPORTS: Readonly<Record<string, (lessons: readonly LessonReport[])
       ['LESSON', 'PASSED', 'HINTS', 'SOLUTIONS', 'TIME'],
       ...lessons.map(({ name, steps }) => row(name, steps)),
       row('total', all),
-    ]);
+    ]).trimEnd();
   },
   json: (lessons) => JSON.stringify({ version: 1, lessons }, undefined, 2),
   junit(lessons) {

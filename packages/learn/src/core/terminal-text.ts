@@ -1,4 +1,5 @@
 /** Formats a lesson's text for a terminal. Commands get their own lines and are never wrapped, so that they can be copied. Pure. */
+import { table } from '@kubelab/inspect/plain-text';
 import { type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { elementsOf } from './markdown.ts';
 
@@ -18,19 +19,6 @@ export function terminalText(nodes: readonly TextNode[], columns: number): strin
   return [...parts, wrap(run, columns)].filter((part) => part !== '').join('\n\n');
 }
 
-/** Formats the rows as a table with aligned columns. */
-export function table(rows: readonly (readonly string[])[]): string {
-  const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
-  return rows
-    .map((row) =>
-      row
-        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-        .join('   ')
-        .trimEnd(),
-    )
-    .join('\n');
-}
-
 function block(element: TextElement, columns: number): string {
   const { tag, children } = element;
   const within = (name: RegExp, nodes = children) => elementsOf(nodes, (each) => name.test(each.tag));
@@ -47,7 +35,7 @@ function block(element: TextElement, columns: number): string {
         within(/^tr$/).map((row) =>
           within(/^t[dh]$/, row.children).map((cell) => inline(cell).trim().replaceAll(KEPT_SPACE, ' ')),
         ),
-      );
+      ).trimEnd();
     case 'ol':
     case 'ul':
       return within(/^li$/)

@@ -1,6 +1,6 @@
 /** `--encryption-provider-config`: which resources are encrypted in the store, and with which keys. */
+import { parseConfig } from '@kubelab/api/config-file';
 import { parseDuration } from '@kubelab/component-base';
-import { parse } from '../../parse-yaml.ts';
 import { CIPHERS } from './ciphers.ts';
 import type { KmsSettings } from './kms.ts';
 
@@ -24,7 +24,7 @@ export type Provider =
  * invalid field.
  */
 export function parseEncryptionConfig(text: string): EncryptionRule[] {
-  const config = recordAt(parse(text.replace(/^\ufeff/, '')), 'the file');
+  const config = recordAt(parseConfig(text), 'the file');
   const { kind, apiVersion, resources, ...unknown } = config;
   // Upstream still accepts the name and version that the file had before Kubernetes 1.13.
   const isOldForm = kind === 'EncryptionConfig' && apiVersion === 'v1';

@@ -1,8 +1,8 @@
+import { parseConfig } from '@kubelab/api/config-file';
 import { counter, errorMessage, gauge, UsageError } from '@kubelab/component-base';
 import type { Context } from '../../context.ts';
 import type { Authenticator } from '../../contracts/authenticator.ts';
 import { followFile, ofFlag, readIfGiven, readText } from '../../flag-files.ts';
-import { parse } from '../../parse-yaml.ts';
 import { ReloadMetrics } from '../../reload-metrics.ts';
 import type { OidcFlags } from './flags.ts';
 import { type Authentication, authenticationOf } from './jwt-config.ts';
@@ -71,7 +71,7 @@ function readAuthentication(flags: OidcFlags): Authentication {
   if (file === undefined) return { jwtIssuers: issuer === undefined ? [] : [issuer], anonymous: undefined };
   if (issuer !== undefined)
     throw new UsageError('authentication-config file and oidc-* flags are mutually exclusive');
-  const config = authenticationOf(parse(readText(file)), flags['service-account-issuer']);
+  const config = authenticationOf(parseConfig(readText(file)), flags['service-account-issuer']);
   if (config.anonymous !== undefined && flags['anonymous-auth'] !== undefined)
     throw new Error(
       '--anonymous-auth flag cannot be set when anonymous field is configured in authentication configuration file',

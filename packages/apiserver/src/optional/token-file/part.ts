@@ -1,6 +1,5 @@
 /** Static tokens from a file, which `token-file.ts` reads and checks. */
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
-import { withLineFeeds } from '@kubelab/component-base/text';
 import { readText } from '../../flag-files.ts';
 import type { OptionalPart } from '../part.ts';
 
@@ -18,6 +17,6 @@ export const tokenFile: OptionalPart<Flags<typeof FLAGS>> = {
     if (path === undefined) return;
     const { TokenFile } = await import('./token-file.ts');
     // As in upstream, static tokens are checked before service account tokens.
-    authenticator.tokens.unshift(new TokenFile(withLineFeeds(readText(path))));
+    authenticator.tokens.unshift(new TokenFile(readText(path)));
   },
 };

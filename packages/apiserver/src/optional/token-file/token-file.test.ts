@@ -9,6 +9,6 @@ test('a token file is parsed as CSV, with doubled quotes as escapes', async () =
     users.map((found) => found?.user),
     [{ name: 'al"ice', uid: '1', groups: ['x', 'y'] }, { name: 'bob', uid: '2', groups: [] }, undefined],
   );
-  assert.throws(() => new TokenFile('a,"alice,1\n'), /line 1: a quoted field is not closed correctly/);
+  assert.throws(() => new TokenFile('a,"alice,1\n'), /Quote Not Closed.* line 1/);
   assert.throws(() => new TokenFile('\na,b\n'), /line 2: expected token,user,uid/);
 });

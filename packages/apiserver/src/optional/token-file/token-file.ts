@@ -1,4 +1,5 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
+import { type Info, parse } from 'csv-parse/sync';
 import type { FoundToken, TokenAuthenticator } from '../../contracts/authenticator.ts';
 import type { User } from '../../core/user.ts';
 
@@ -10,10 +11,10 @@ export class TokenFile implements TokenAuthenticator {
   readonly #users: { readonly digest: Buffer; readonly user: User }[] = [];
 
   constructor(text: string) {
-    for (const { line, fields } of csvRecords(text)) {
-      const [token, name, uid, groups] = fields.map((field) => field.trim());
+    for (const { record, info } of csvRecords(text)) {
+      const [token, name, uid, groups] = record;
       if (!token || !name || uid === undefined)
-        throw new Error(`token file line ${line}: expected token,user,uid[,groups]`);
+        throw new Error(`token file line ${info.lines}: expected token,user,uid[,groups]`);
       this.#users.push({
         digest: digestOf(token),
         user: { name, uid, groups: (groups ?? '').split(',').filter((group) => group !== '') },
@@ -33,41 +34,15 @@ function digestOf(token: string): Buffer {
   return createHash('sha256').update(token).digest();
 }
 
-/**
- * Parses comma-separated values according to RFC 4180: a field may be in double quotes, in which case it may contain line breaks, and `""`
- * stands for one quote. Empty lines and lines that begin with `#` are ignored. Throws an Error for a quote that is not closed, or that ends
- * in the middle of a field.
- */
-export function csvRecords(text: string): { readonly line: number; readonly fields: string[] }[] {
-  const records: { line: number; fields: string[] }[] = [];
-  let line = 1;
-  for (let at = 0; at < text.length; ) {
-    const start = line;
-    const fields: string[] = [];
-    for (;;) {
-      const { value, end } = field(text, at, start);
-      fields.push(value);
-      line += text.slice(at, end).split('\n').length - 1;
-      at = end + 1;
-      if (text[end] !== ',') break;
-    }
-    line++;
-    const isEmpty = fields.length === 1 && fields[0]?.trim() === '';
-    if (!isEmpty && fields[0]?.startsWith('#') !== true) records.push({ line: start, fields });
-  }
-  return records;
-}
-
-/** Parses one field. Returns its value and the position of the comma, line break or end of text that follows it. */
-function field(text: string, at: number, line: number): { value: string; end: number } {
-  const plain = /[^,\n]*/y;
-  const quoted = /[ \t]*"((?:[^"]|"")*)"[ \t\r]*(?=[,\n]|$)/y;
-  quoted.lastIndex = at;
-  const match = quoted.exec(text);
-  if (match !== null) return { value: (match[1] ?? '').replaceAll('""', '"'), end: quoted.lastIndex };
-  plain.lastIndex = at;
-  const value = plain.exec(text)?.[0] ?? '';
-  if (value.trimStart().startsWith('"'))
-    throw new Error(`token file line ${line}: a quoted field is not closed correctly`);
-  return { value, end: plain.lastIndex };
+/** Parses CSV. Empty lines and lines that begin with `#` are ignored. */
+function csvRecords(text: string) {
+  return parse(text, {
+    info: true,
+    trim: true,
+    comment: '#',
+    comment_no_infix: true,
+    skip_empty_lines: true,
+    relax_column_count: true,
+    record_delimiter: ['\r\n', '\n', '\r'],
+  }) as unknown as { readonly record: string[]; readonly info: Info }[];
 }

@@ -32,13 +32,13 @@ const deployment = (name: string, spec: object) =>
   });
 const configMap = (name: string) => `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\n`;
 
-test('manifests are read from folders and stdin, including files with a BOM, CRLF, CR or UTF-16', async (t) => {
+test('manifests are read from folders and stdin, including files with a BOM, CRLF or CR', async (t) => {
   const folder = scratch(t);
   writeFileSync(
     join(folder, 'a.yaml'),
     `\uFEFF---\n${configMap('a')}--- # next\n${configMap('b')}---\n`.replaceAll('\n', '\r\n'),
   );
-  writeFileSync(join(folder, 'b.yml'), Buffer.from(`\uFEFF${configMap('c')}`, 'utf16le'));
+  writeFileSync(join(folder, 'b.yml'), configMap('c'));
   writeFileSync(
     join(folder, 'c.json'),
     JSON.stringify({ kind: 'List', items: [object('v1', 'Secret', 'd')] }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parse } from '../../../../apiserver/src/parse-yaml.ts';
+import { parseConfig } from '@kubelab/api/config-file';
 import { ADVICE_SCENES, avoiding } from '../../testing/advice-scenes.ts';
 import { app } from '../../testing/fake-cluster.ts';
 import { FAULT_SCENES } from '../../testing/fault-scenes.ts';
@@ -32,7 +32,7 @@ test('WHY-2 each command that changes something is a field, and its warning is s
       if (/ delete |--force|"remove"|null/.test(command)) assert.ok(warning, text);
       assert.ok(text.includes(warning ?? ''), text);
       if (yaml === undefined) continue;
-      const shown: unknown = parse(yaml);
+      const shown: unknown = parseConfig(yaml);
       assert.ok(command.includes(JSON.stringify(Array.isArray(shown) ? shown[0] : shown)), text);
     }
   }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { readConfigFile } from '@kubelab/client';
+import { readConfigFile } from '@kubelab/api/config-file';
 import type { Mount } from '../../core/runtime.ts';
 import { namesIn } from '../../files.ts';
 import type { Grant } from '../part.ts';

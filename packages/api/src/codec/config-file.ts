@@ -1,0 +1,37 @@
+/** Reads the configuration files of components, with the same YAML dialect as API requests. */
+import { attempt, errorMessage } from '@kubelab/component-base/errors';
+import { decodeText, readText } from '@kubelab/component-base/text';
+import { parseJson } from './json.ts';
+import { parseYamlDocuments } from './yaml.ts';
+
+interface ConfigOptions {
+  /** Uses the last value of a duplicate key, as kubectl does in a kubeconfig, instead of throwing. */
+  readonly allowsDuplicateKeys?: boolean;
+}
+
+/** Like `parseConfig`, but reads a file and names it in errors. */
+export async function readConfigFile(file: string, options?: ConfigOptions): Promise<unknown> {
+  const text = await readText(file);
+  try {
+    return parseConfig(text, options);
+  } catch (cause) {
+    throw new Error(`${file}: ${errorMessage(cause)}`, { cause });
+  }
+}
+
+/**
+ * Parses YAML or JSON. Empty documents are ignored, and an empty file is an empty mapping. A second document
+ * or a duplicate key is an error, because one of the settings would have no effect.
+ */
+export function parseConfig(content: string | Uint8Array, options: ConfigOptions = {}): unknown {
+  const text = typeof content === 'string' ? content : decodeText(content, 'the file');
+
+  // Every component reads a kubeconfig in JSON at startup, and should not load the YAML library for that.
+  const documents = attempt(() => [parseJson(text)]) ?? [...parseYamlDocuments(text)];
+
+  const [first, ...others] = documents.filter(({ value }) => value !== null);
+  if (others.length > 0) throw new Error(`the file contains ${others.length + 1} documents; expected one`);
+  if (first?.duplicates[0] !== undefined && options.allowsDuplicateKeys !== true)
+    throw new Error(first.duplicates[0]);
+  return first?.value ?? {};
+}
