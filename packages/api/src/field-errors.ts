@@ -79,10 +79,6 @@ export function fieldNotFound(field: string, badValue: unknown): FieldError {
   return { type: 'FieldValueNotFound', field, badValue };
 }
 
-export function fieldInternalError(field: string, detail: string): FieldError {
-  return { type: 'InternalError', field, detail };
-}
-
 /** Pairs each item of an optional list with its field path, such as `spec.ports[0]`. */
 export function withPaths<T>(list: readonly T[] | undefined, path: string): [item: T, path: string][] {
   return (list ?? []).map((item, index) => [item, `${path}[${index}]`]);

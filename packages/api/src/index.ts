@@ -9,12 +9,9 @@ export {
   hasCause,
   ignoring,
   isStatus,
-  type NamedKind,
   type NamedResource,
-  qualifiedKind,
   qualifiedResource,
   type Status,
-  type StatusReason,
   successStatus,
 } from './errors.ts';
 export * from './field-errors.ts';

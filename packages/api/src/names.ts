@@ -10,7 +10,6 @@ const SEARCH_DOMAIN = `${SEARCH_LABEL}(\\.${SEARCH_LABEL})*`;
 const DNS1035_LABEL = '[a-z]([-a-z0-9]*[a-z0-9])?';
 const QUALIFIED_NAME = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]';
 const LABEL_VALUE = `(${QUALIFIED_NAME})?`;
-const ENV_NAME = '[-._a-zA-Z][-._a-zA-Z0-9]*';
 const CONFIG_KEY = '[-._a-zA-Z0-9]+';
 
 const whole = (source: string) => new RegExp(`^(?:${source})$`);
@@ -20,7 +19,6 @@ const RE_SEARCH_DOMAIN = whole(SEARCH_DOMAIN);
 const RE_1035 = whole(DNS1035_LABEL);
 const RE_QUALIFIED = whole(QUALIFIED_NAME);
 const RE_LABEL_VALUE = whole(LABEL_VALUE);
-const RE_ENV_NAME = whole(ENV_NAME);
 const RE_RELAXED_ENV_NAME = /^[ -<>-~]+$/;
 const RE_CONFIG_KEY = whole(CONFIG_KEY);
 
@@ -134,16 +132,6 @@ export function labelValueErrors(text: string): string[] {
     'and must start and end with an alphanumeric character';
   const wrongForm = () => regexError(sentence, LABEL_VALUE, 'MyValue', 'my_value', '12345');
   return formatErrors(text, LABEL_CHARACTERS_MAX, RE_LABEL_VALUE, wrongForm, 'bytes');
-}
-
-/** Validates a key that becomes a shell variable, using the strict rules of upstream's `IsEnvVarName`. */
-export function envNameErrors(text: string): string[] {
-  const sentence =
-    "a valid environment variable name must consist of alphabetic characters, digits, '_', '-', or '.', " +
-    'and must not start with a digit';
-  if (!RE_ENV_NAME.test(text))
-    return [regexError(sentence, ENV_NAME, 'my.env-name', 'MY_ENV.NAME', 'MyEnvName1')];
-  return hasChDirPrefix(text);
 }
 
 /**

@@ -2,7 +2,6 @@
 export * from './scheme.ts';
 export type { Conversion, KindRules, ScaleRules, ValidationOptions } from './kind-rules.ts';
 export {
-  BODY_TYPES,
   conformObject,
   decodeAs,
   type Decoded,
@@ -11,7 +10,6 @@ export {
 export {
   encodeProtobuf,
   encodeProtobufItem,
-  encodeProtobufList,
   messageOfItem,
   protobufBody,
   protobufListHead,
@@ -39,8 +37,6 @@ export * from './steps/delete.ts';
 export * from './steps/table.ts';
 export * from './apply/index.ts';
 export { ATOMIC, atomicPaths } from './apply/shape.ts';
-export { cronError } from './kinds/batch/cron-job.ts';
-export { validateBinding } from './kinds/core/binding.ts';
 export { nodePortRangeError, takenNodePortError } from './kinds/core/service/ports.ts';
 export {
   needsClusterIP,
@@ -59,7 +55,7 @@ export {
   tokenSeconds,
 } from './kinds/shared/checks.ts';
 export { finalizerWarnings } from './kinds/shared/metadata.ts';
-export { type ColumnDefinition, columns as tableColumns, type TablePrinter } from './kinds/shared/table.ts';
+export { type ColumnDefinition, type TablePrinter } from './kinds/shared/table.ts';
 export { replaceAll } from './kinds/shared/subresources.ts';
 export { scalePrinter } from './kinds/shared/workloads.ts';
 export { podQosClass } from './helpers/pod-resources.ts';

@@ -3,31 +3,22 @@ export {
   COST_PER_CALL_MAX,
   COST_PER_OBJECT_MAX,
   Environment,
-  type EnvironmentOptions,
-  type Evaluation,
   Program,
   type Variables,
 } from './environment.ts';
 export { CompileError, CostLimitError, EvaluationError } from './errors.ts';
 export {
-  type AskAuthorizer,
   AUTHORIZER_TYPE,
   type AuthorizerAnswer,
   type AuthorizerQuestion,
   authorizerValue,
   resourceCheckValue,
 } from './functions/authorizer.ts';
-export { declare, declareMember, type Overload } from './functions/declare.ts';
 export { compilePattern } from './functions/regex.ts';
 export { escapeField, fromJson, toJson, unescapeField } from './json.ts';
 export * from './types.ts';
 export {
-  CelMap,
   CelStruct,
   type CelValue,
-  isEqual,
-  LiteralMap,
-  LiteralStruct,
-  Opaque,
   Optional,
 } from './values.ts';

@@ -42,7 +42,6 @@ export { readAtMost } from './read-at-most.ts';
 export { realClock, TIMER_MS_MAX } from './real-clock.ts';
 export { realDisk } from './real-disk.ts';
 export { realRandom } from './real-random.ts';
-export { AdaptiveWait } from './adaptive-wait.ts';
 export { quietWorkers, stepBack } from './priorities.ts';
 export * from './tcp.ts';
 export { Traffic } from './traffic.ts';

@@ -1,3 +1,3 @@
 export type { Runtime } from './core/runtime.ts';
 export { kubeletFlags } from './flags.ts';
-export { createKubelet, type Kubelet } from './kubelet.ts';
+export { createKubelet } from './kubelet.ts';

@@ -1,8 +1,6 @@
 import { runComponent } from '@kubelab/component-base';
 import { kubeletUntil } from './member.ts';
 
-export { KUBERNETES_VERSION as KUBELET_VERSION } from '@kubelab/component-base';
-
 export async function main(argv: readonly string[]): Promise<void> {
   // Signal handlers are process-wide, so they are installed here. SIGPWR shuts the node down; SIGURG is for `lab-stop.ts`.
   const on = (signal: NodeJS.Signals) => (listener: () => void) => process.on(signal, listener);

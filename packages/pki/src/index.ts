@@ -1,5 +1,4 @@
 export {
-  type CertificateRequest,
   createAuthority,
   createServiceAccountKeys,
   issueCertificate,

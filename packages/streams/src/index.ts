@@ -6,8 +6,7 @@ export {
   PortForwardError,
 } from './port-forward.ts';
 export * from './remote-command.ts';
-export { SpdyConnection, SpdyStream } from './spdy/connection.ts';
-export { isSpdyUpgrade, isWebSocketUpgrade, refuseUpgrade } from './upgrade.ts';
-export { type ChannelClient, type ChannelClientOptions, connectChannels } from './websocket-client.ts';
-export { webSocketSession } from './websocket-session.ts';
+export { SpdyConnection } from './spdy/connection.ts';
+export { refuseUpgrade } from './upgrade.ts';
+export { type ChannelClient, connectChannels } from './websocket-client.ts';
 export { acceptPortForward, acceptRemoteCommand } from './accept.ts';

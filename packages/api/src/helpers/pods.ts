@@ -1,6 +1,6 @@
 import type { Pod } from '../generated/types.ts';
 import type { NewMeta } from '../meta.ts';
-import { getCondition, isConditionTrue, type WithConditions } from './conditions.ts';
+import { isConditionTrue, type WithConditions } from './conditions.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
 
 type AnyPod = DeepReadonly<Pod>;
@@ -25,15 +25,6 @@ export function isPodActive(pod: AnyPod): boolean {
 
 export function isPodReady(pod: WithConditions | undefined): boolean {
   return isConditionTrue(pod?.status?.conditions, 'Ready');
-}
-
-/** Whether the pod has been ready for at least `minReadySeconds`. */
-export function isPodAvailable(pod: AnyPod, minReadySeconds: number, nowMs: number): boolean {
-  const ready = getCondition(pod.status?.conditions, 'Ready');
-  if (ready?.status !== 'True') return false;
-  if (minReadySeconds === 0) return true;
-  const since = Date.parse(ready.lastTransitionTime ?? '');
-  return Number.isFinite(since) && since + minReadySeconds * 1000 <= nowMs;
 }
 
 /** Reports whether an init container is a sidecar, that is, has `restartPolicy: Always`. */

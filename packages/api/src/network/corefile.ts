@@ -21,12 +21,6 @@ export interface Forward {
 
 /** The default matches `cache 30` in kubeadm's Corefile. */
 const CACHE_SECONDS = 30;
-export const NO_COREFILE: NamesConfig = {
-  hosts: new Map(),
-  forwards: [],
-  cacheSeconds: CACHE_SECONDS,
-  notices: [],
-};
 
 /** Plugins that do not change which addresses a name has. */
 const IMPLIED = new Set('errors health ready kubernetes prometheus log loop reload loadbalance'.split(' '));

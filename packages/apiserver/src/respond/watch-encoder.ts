@@ -6,7 +6,7 @@ import { includeObjectOf, partialMetadata, type Projection, tableAs } from './pr
 import { protobufEntry, typeOf } from './protobuf.ts';
 
 /** The annotation on the bookmark that marks the end of the initial events. */
-export const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
+const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
 
 type Bookmark = Extract<OutEvent, { type: 'BOOKMARK' }>;
 type Change = Exclude<OutEvent, { type: 'ERROR' }>;

@@ -86,20 +86,6 @@ function flagsOf(options: LabOptions): string[] {
   return [...given.map(([name, value]) => `--${name}=${value}`), ...flags];
 }
 
-/**
- * Parses `export NAME='value'` lines, as printed by `kubelab env`. This function stays public for compatibility with released versions of
- * the library.
- */
-export function parseExports(text: string): Record<string, string> {
-  const lines = text.matchAll(/^export (\w+)=(?:'((?:[^']|'\\'')*)'|(\S*))$/gm);
-  return Object.fromEntries(
-    Array.from(lines, ([, name = '', quoted, bare]) => [
-      name,
-      quoted?.replaceAll(`'\\''`, "'") ?? bare ?? '',
-    ]),
-  );
-}
-
 /** Records synchronously, because an exit handler cannot wait, and CI collects the file as soon as the process exits. */
 function recordAtExit(runner: LabRunner, file: string): void {
   recordings.set(runner, file);

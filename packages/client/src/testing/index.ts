@@ -1,3 +1,3 @@
-export { type FakeAction, FakeKubeClient, type FakeOptions, failing } from './fake-kube-client.ts';
+export { type FakeAction, FakeKubeClient, failing } from './fake-kube-client.ts';
 export { serveObjects } from './serve-objects.ts';
 export { startInformers } from './start-informers.ts';

@@ -12,7 +12,7 @@ import { TOOLS, toolsHelp } from '../tools/index.ts';
 import type { EtcdFlags } from './check.ts';
 import { readSettings, settingsHelp } from './settings.ts';
 
-export { type AutoCompaction, autoCompactionOf, type EtcdFlags } from './check.ts';
+export { type EtcdFlags } from './check.ts';
 
 export const SUMMARY = "A replicated key-value store that speaks etcd's v3 API.";
 

@@ -3,7 +3,7 @@ import type { NewObject, Pod } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { NodeObject, PodObject } from './types.ts';
 
-export const CONFIG_HASH = 'kubernetes.io/config.hash';
+const CONFIG_HASH = 'kubernetes.io/config.hash';
 export const CONFIG_MIRROR = 'kubernetes.io/config.mirror';
 export const CONFIG_SOURCE = 'kubernetes.io/config.source';
 

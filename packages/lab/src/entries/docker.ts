@@ -13,7 +13,7 @@ export { ensureImage, removeImages } from '../drivers/docker/image.ts';
 export { kindNetworkObstacle } from '../drivers/docker/kind-network.ts';
 export { useEngineOf } from '../drivers/docker/lab-engine.ts';
 export { networkMtu, wayOutMtu } from '../drivers/docker/network.ts';
-export { imageInUse, LABELS, labLabels, removeObjects } from '../drivers/docker/objects.ts';
+export { imageInUse, labLabels, removeObjects } from '../drivers/docker/objects.ts';
 export {
   discoverEngine,
   engineKind,
@@ -25,7 +25,6 @@ export {
   WAKING_MS,
 } from '../drivers/docker/probe.ts';
 export {
-  commandsIn,
   CONTROLLER_SIGNALS,
   type MemberCommands,
   requireOwnContainers,

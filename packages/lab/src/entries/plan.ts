@@ -59,11 +59,9 @@ export { listNames } from '../core/member-ranges.ts';
 export {
   DOCKER_DIR,
   holdsNodeState,
-  holdsPodLogs,
   isWithin,
   KUBELET_DIR,
   mountAt,
-  NODE_LOGS,
 } from '../core/mounts.ts';
 export { changePlan, NODE_LISTS } from '../core/node-changes.ts';
 export {
@@ -77,10 +75,8 @@ export {
 } from '../core/node-marks.ts';
 export {
   isGeneratedNodeName,
-  isLessonLab,
   isNodeName,
   NODE_NAME_MAX,
-  nodeNumber,
 } from '../core/node-names.ts';
 export {
   type ApiListener,
@@ -108,7 +104,6 @@ export {
   hostCount,
   type LabRequest,
   planLab,
-  planMember,
   relocatePlan,
   requestedNode,
   requestOf,
@@ -117,7 +112,7 @@ export { desiredState, planRestarts, type StartedWith } from '../core/restarts.t
 export { hasProxy, isLoopbackUrl, PROXY_VARIABLES, proxiesOf } from '../core/proxies.ts';
 export * from '../core/publishing.ts';
 export type * from '../core/settings.ts';
-export { SUPERVISOR, sharedProcessOf } from '../core/shared-processes.ts';
+export { SUPERVISOR } from '../core/shared-processes.ts';
 export { firstToStart, withoutStandby } from '../core/standby.ts';
 export { clocksOfLab } from '../core/timings.ts';
 export * from '../core/up-settings.ts';
@@ -132,7 +127,6 @@ export {
   PROGRAM_NAMES,
   readParts,
   repeated,
-  upstreamProgram,
   withArgs,
 } from '../core/upstream.ts';
 export {

@@ -6,7 +6,6 @@ export { isTurnTaken, takeTurn } from '../lock.ts';
 export { resetLab } from '../saves/reset-lab.ts';
 export { saveFirstReady, saveLab, saveWhenReady } from '../saves/save.ts';
 export { FIRST_READY, requireSaveName, type Save, SaveFolder } from '../saves/save-folder.ts';
-export { withPlan } from '../saves/saved-nodes.ts';
 export type { Site } from '../saves/site.ts';
 export { type KeyValue, type Ranged, StoreGateway } from '../saves/store-gateway.ts';
 export { type UndoOptions } from '../saves/undo.ts';

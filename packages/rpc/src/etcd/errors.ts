@@ -17,7 +17,6 @@ function hasText(text: string) {
 
 export const isCompacted = hasText(EtcdText.compacted);
 export const isFutureRevision = hasText(EtcdText.futureRevision);
-export const isLeaseNotFound = hasText(EtcdText.leaseNotFound);
 /** Reports whether the member rejected a write without processing it, because its disk is full. */
 export const isDiskFull = hasText(EtcdText.diskFull);
 

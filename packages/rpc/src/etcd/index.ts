@@ -1,5 +1,5 @@
 export * from './auth-messages.ts';
-export { EtcdText, isCompacted, isFutureRevision, isLeaseNotFound } from './errors.ts';
+export { isCompacted, isFutureRevision } from './errors.ts';
 export { bytesOf, FROM_KEY, prefixEnd, textOf } from './keys.ts';
 export * from './messages.ts';
 export * from './recipe-messages.ts';

@@ -1,6 +1,6 @@
 export { renderScan, type Scan, type ScanFinding } from '../scan/report.ts';
 export { scan } from '../scan/scan.ts';
-export { type Diagnosis, diagnose, explain, renderDiagnosis, renderExplanation } from './explain.ts';
+export { type Diagnosis, diagnose, renderDiagnosis, renderExplanation } from './explain.ts';
 export type { Explanation, Subject } from './facts.ts';
 export {
   type Gateway,
