@@ -47,7 +47,7 @@ async function inSandbox(t: TestContext, conditions: string, command: 'up' | 'ki
 }
 
 const NO_LIMITS = 'CPU and memory limits are not enforced';
-const NO_POLICIES = /NetworkPolicies are not enforced \(nftables does not work: Protocol not supported\)/;
+const NO_POLICIES = /NetworkPolicies are rejected \(nftables does not work: Protocol not supported\)/;
 const NETWORK = 'no-nftables no-xt-comment no-br-netfilter';
 const ALL = `threaded-cgroup read-only-cgroups ${NETWORK} user-namespace overlay-root`;
 const ALL_ROWS = ['cgroups', 'userns', 'overlay', 'modules', 'netfilter'];
@@ -74,10 +74,7 @@ const REAL: readonly (readonly [string, 'up' | 'kind', readonly string[], readon
     'read-only-cgroups no-br-netfilter',
     'kind',
     ['cgroups', 'modules'],
-    [
-      new RegExp(`${NO_LIMITS}.*is not writable`),
-      /between pods on the same node.*br_netfilter is not loaded/,
-    ],
+    [new RegExp(`${NO_LIMITS}.*is not writable`), /Flannel cannot.*br_netfilter is not loaded/],
   ],
   [
     'no-cgroups no-nftables no-iptables',
@@ -113,8 +110,9 @@ suite('a pod with limits is reachable through its Service', { skip, concurrency:
 
       assert.equal(section('start').split('restricts the lab').length - 1, notices.length === 0 ? 0 : 1);
       for (const notice of notices) assert.match(section('start'), notice);
-      const lacksPolicies = /no-nftables|no-br-netfilter/.test(conditions);
-      assert.match(section('warnings'), lacksPolicies ? /^NotEnforced: On node .*$/ : /^$/);
+      const policy = conditions.includes('no-nftables') ? /cannot enforce.*nftables is not/ : /^blocked$/;
+      assert.match(section('policy'), policy);
+      assert.equal(section('warnings'), '');
 
       const doctor = JSON.parse(section('doctor')) as Diagnosis;
       const warned = doctor.rows.filter(({ name, level }) => level === 'warning' && ALL_ROWS.includes(name));

@@ -48,11 +48,6 @@ kind: Service
 metadata: {name: web}
 spec: {selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}
 ---
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata: {name: other}
-spec: {podSelector: {matchLabels: {app: other}}}
----
 apiVersion: v1
 kind: Pod
 metadata: {name: client}
@@ -78,6 +73,21 @@ kubectl exec web -- cat /sys/fs/cgroup/cpu/cpu.cfs_quota_us
 echo '== host port'
 address=$(kubectl get pod web -o jsonpath='{.status.hostIP}')
 get 30 8081 || echo refused
+echo '== policy'
+cat >policy.yaml <<'END'
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: web}
+spec: {podSelector: {matchLabels: {app: web}}}
+END
+if kubectl create -f policy.yaml 2>&1 >/dev/null; then
+  web=$(kubectl get pod web -o jsonpath='{.status.podIP}')
+  place="{\"spec\": {\"nodeName\": \"$(kubectl get pod web -o jsonpath='{.spec.nodeName}')\"}}"
+  kubectl run neighbor --image=kubelab-test/web:1 --restart=Never --overrides="$place" --command -- \
+    sh -c "while timeout 3 wget -qO- $web:8080; do sleep 0.2; done" >/dev/null
+  kubectl wait --for=jsonpath='{.status.phase}'=Succeeded pod/neighbor --timeout=60s >/dev/null && echo blocked
+  kubectl delete -f policy.yaml >/dev/null
+fi
 echo '== warnings'
 kubectl get events --field-selector type=Warning -o jsonpath='{range .items[*]}{.reason}: {.message}{"\n"}{end}'
 

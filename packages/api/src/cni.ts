@@ -4,6 +4,8 @@
 export const CNI_PLUGINS = 'kubelab.dev/cni-plugins';
 /** Users set this to the name of the program that enforces NetworkPolicies on the node, or to `kubelab`. It overrides `ENFORCERS`. */
 export const POLICY_ENFORCER = 'kubelab.dev/policy-enforcer';
+/** kube-proxy sets this to the reason why kubelab's pod network cannot enforce NetworkPolicies on the node. */
+export const POLICY_GAP = 'kubelab.dev/policies-not-enforced';
 
 /** The network providers that enforce NetworkPolicies, by the type of their CNI plugin. */
 const ENFORCERS = new Map([

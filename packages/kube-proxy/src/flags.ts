@@ -20,6 +20,11 @@ export const flags = {
       'the scheduling algorithm in ipvs mode, such as rr (round robin), lc (least connections) or sh (source hashing)',
   },
   'network-policies': { type: 'boolean', default: true, description: 'also enforce NetworkPolicies' },
+  'other-cni': {
+    type: 'boolean',
+    default: false,
+    description: "the pod network is not kubelab's, and may need br_netfilter",
+  },
   'cluster-cidr': {
     type: 'string',
     default: DEFAULT_POD_CIDRS.IPv4,

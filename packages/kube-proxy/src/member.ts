@@ -14,6 +14,7 @@ import { chooseMode } from './modes.ts';
 import { applyScript } from './nft.ts';
 import { addressesOf } from './node-addresses.ts';
 import { Policies } from './policies.ts';
+import { policyGap, publishGap } from './policy-gap.ts';
 import { Proxy } from './proxy.ts';
 import { RuleReports } from './rule-reports.ts';
 import { watchSctp } from './sctp.ts';
@@ -72,7 +73,8 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
         }),
     );
     const allSettings = chosen.map(({ settings }) => settings);
-    const policies = flags['network-policies'] ? await policiesOf(deps, allSettings) : undefined;
+    const isUserspace = chosen.some(({ mode }) => mode.name === 'userspace');
+    const policies = flags['network-policies'] ? await policiesOf(deps, allSettings, isUserspace) : undefined;
     const nodeIp = flags['node-ip'];
     const hasIpvs = flags['proxy-mode'] === 'ipvs';
     const announcer =
@@ -107,12 +109,13 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
 export async function policiesOf(
   deps: Awaited<ReturnType<typeof connect>>,
   settings: readonly { readonly family: IpFamily; readonly bridgeBypass: boolean }[],
+  isUserspace: boolean,
 ): Promise<Policies> {
   const hasNftables = await succeeds('nft', ['list', 'tables']);
-  const gap = policyGap(
-    hasNftables,
-    settings.some(({ bridgeBypass }) => bridgeBypass),
-  );
+  const bridgeBypass = settings.some((one) => one.bridgeBypass);
+  const gap = policyGap({ hasNftables, isUserspace, bridgeBypass });
+  publishGap(deps, deps.flags['other-cni'] ? undefined : gap);
+
   const recorder = createEventRecorder(deps.client, {
     ...deps,
     component: 'kube-proxy',
@@ -125,29 +128,28 @@ export async function policiesOf(
     onPolicy({ metadata }) {
       if (gap === undefined) return;
       const about = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata };
-      recorder.event(about, 'Warning', 'NotEnforced', `On node ${deps.nodeName}, ${gap}`);
+      recorder.event(
+        about,
+        'Warning',
+        'NotEnforced',
+        `On node ${deps.nodeName}, policies are not enforced: ${gap}`,
+      );
     },
     hasIpvs: deps.flags['proxy-mode'] === 'ipvs',
   });
 }
 
-/** Returns the reason why this node cannot enforce all NetworkPolicies, or undefined if it can. */
-function policyGap(hasNftables: boolean, bridgeBypass: boolean): string | undefined {
-  if (!hasNftables) return 'policies are not enforced: nftables is not available';
-  return bridgeBypass
-    ? 'policies do not apply to traffic between local pods: br_netfilter is not loaded'
-    : undefined;
-}
-
 export async function settingsOf(
   family: IpFamily,
-  flags: Pick<ProxyFlags, 'cluster-cidr' | 'service-cluster-ip-range'>,
+  flags: Pick<ProxyFlags, 'cluster-cidr' | 'service-cluster-ip-range' | 'other-cni'>,
 ) {
   const path = `/proc/sys/net/bridge/bridge-nf-call-${toolPrefix({ family })}`;
   return {
     family,
     clusterCidr: ofFamily(flags['cluster-cidr'], family) ?? '',
     serviceCidr: ofFamily(flags['service-cluster-ip-range'], family) ?? '',
-    bridgeBypass: ((await readFile(path, 'utf8').catch(ifMissing)) ?? '0').trim() !== '1',
+    // On kubelab's pod network, the node routes between its pods.
+    bridgeBypass:
+      flags['other-cni'] && ((await readFile(path, 'utf8').catch(ifMissing)) ?? '0').trim() !== '1',
   };
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { after, before, suite, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Namespace, NetworkPolicy, Pod } from '@kubelab/api';
+import type { Namespace, NetworkPolicy, Pod, Service } from '@kubelab/api';
 import { compilePolicies, POLICY_TABLE } from './core/network-policy.ts';
 import { fullScript } from './core/ruleset.ts';
 
@@ -33,9 +33,18 @@ function unavailable(): string | false {
 
 const SERVER = `
   const net = require('node:net');
-  Promise.all([80, 81].map((port) => new Promise((up) => net.createServer((s) => s.end('yes')).listen(port, up))))
+  Promise.all([53, 80, 81, 8443, 61080, 61443].map((port) => new Promise((up) => net.createServer((s) => s.end('yes')).listen(port, up))))
     .then(() => process.stdout.write('up'));
 `;
+const addressService = (...ports: { port: number; targetPort: number }[]) =>
+  ({
+    metadata: { labels: { 'app.kubernetes.io/managed-by': 'kubelab-ingress' } },
+    spec: { ports },
+  }) as unknown as Service;
+const builtIn = (app: string) => ({
+  namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
+  podSelector: { matchLabels: { 'k8s-app': app } },
+});
 const CLIENT = `
   const net = require('node:net');
   const s = net.connect({ host: process.argv[1], port: process.argv[2], localAddress: process.argv[3], timeout: 700 });
@@ -65,14 +74,27 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
         (name) =>
           ({ metadata: { name, labels: { 'kubernetes.io/metadata.name': name } } }) as unknown as Namespace,
       ),
+      services: [
+        addressService({ port: 80, targetPort: 61_080 }),
+        addressService({ port: 8443, targetPort: 61_443 }),
+      ],
       nodeName: 'n1',
-      dnsAddresses: [NODE_IP],
+      dnsAddresses: [NODE_IP, PLACES.far],
       nodeAddresses: [NODE_IP, PLACES.far],
     });
     within('node', ['nft', '-f', '-'], fullScript(POLICY_TABLE, rules));
   };
 
+  const serveIn = async (place: string) => {
+    const server = spawn('ip', ['netns', 'exec', `${PREFIX}-${place}`, process.execPath, '-e', SERVER], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    servers.push(server);
+    await new Promise((resolve) => server.stdout?.once('data', resolve));
+  };
+
   before(async () => {
+    await serveIn('node');
     within('node', ['ip', 'link', 'add', 'pods', 'type', 'bridge']);
     within('node', ['ip', 'address', 'add', '10.244.0.1/24', 'dev', 'pods']);
     within('node', ['ip', 'link', 'set', 'pods', 'up']);
@@ -100,11 +122,7 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
       within(place, ['ip', 'address', 'add', `${address}/24`, 'dev', 'eth0']);
       within(place, ['ip', 'link', 'set', 'eth0', 'up']);
       within(place, ['ip', 'route', 'add', 'default', 'via', router]);
-      const server = spawn('ip', ['netns', 'exec', `${PREFIX}-${place}`, process.execPath, '-e', SERVER], {
-        stdio: ['ignore', 'pipe', 'inherit'],
-      });
-      servers.push(server);
-      await new Promise((resolve) => server.stdout?.once('data', resolve));
+      await serveIn(place);
     }
   });
   after(async () => {
@@ -132,10 +150,9 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
       within('node', [process.execPath, '-e', CLIENT, PLACES.web, '80', ...source]);
     apply({ podSelector: {}, policyTypes: ['Ingress', 'Egress'] });
     assert.deepEqual([fromNode(NODE_IP), fromNode()], ['no', 'yes']);
-    const controller = {
-      namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
-      podSelector: { matchLabels: { 'k8s-app': 'kubelab-ingress' } },
-    };
+    apply({ podSelector: {}, ingress: [{ from: [builtIn('kube-dns')] }] });
+    assert.deepEqual([reaches('far', 'web'), reaches('far', 'web', 53)], ['no', 'yes']);
+    const controller = builtIn('kubelab-ingress');
     apply({ podSelector: {}, policyTypes: ['Ingress', 'Egress'], ingress: [{ from: [controller] }] });
     assert.deepEqual([fromNode(NODE_IP), reaches('api', 'web')], ['yes', 'no']);
 
@@ -149,6 +166,29 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
     assert.deepEqual([reaches('far', 'web'), toHostPort()], ['yes', 'no']);
     apply({ podSelector: {}, ingress: [{ from: [controller, { ipBlock: { cidr: `${PLACES.far}/32` } }] }] });
     assert.equal(toHostPort(), 'yes');
+  });
+
+  test('egress policies treat the ports of DNS and the ingress controller as pods, on every node', () => {
+    const PROBE = `
+      const net = require('node:net');
+      const tries = (host) => [53, 80, 81, 8443, 61080, 61443].map((port) => new Promise((done) =>
+        net.connect({ host, port, timeout: 700 }).on('data', () => done([port])).on('timeout', () => done([]))));
+      Promise.all(process.argv.slice(1).map(async (host) => (await Promise.all(tries(host))).flat().join(' ')))
+        .then((found) => process.stdout.write(found.join(' | '), () => process.exit()));
+    `;
+    /** Returns the ports that a pod reaches on its own node, and on another one. */
+    const openWith = (...egress: NonNullable<NetworkPolicy['spec']['egress']>) => {
+      apply({ podSelector: {}, policyTypes: ['Egress'], egress });
+      return within('web', [process.execPath, '-e', PROBE, NODE_IP, PLACES.far]);
+    };
+    const controller = builtIn('kubelab-ingress');
+
+    assert.equal(openWith(), '81 | ');
+    assert.equal(within('web', [process.execPath, '-e', CLIENT, '10.244.0.1', '80']), 'no');
+    assert.equal(openWith({ to: [builtIn('kube-dns')] }), '53 81 | 53');
+    assert.equal(openWith({ to: [controller] }), '80 81 8443 61080 61443 | 80 8443 61080 61443');
+    assert.equal(openWith({ to: [controller], ports: [{ port: 'http' }] }), '80 81 61080 | 80 61080');
+    assert.equal(openWith({ ports: [{ port: 8443 }] }), '81 8443 61443 | 8443 61443');
   });
 
   test("POLICY-4 without a bridge, the node reaches an isolated pod from the node's address", () => {

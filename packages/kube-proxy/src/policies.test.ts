@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NetworkPolicy, Node, Pod } from '@kubelab/api';
-import { CNI_PLUGINS } from '@kubelab/api/cni';
+import { CNI_PLUGINS, POLICY_GAP } from '@kubelab/api/cni';
 import { createInformerFactory } from '@kubelab/client';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { realClock as clock, seededRandom, silentLogger as log } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { Policies } from './policies.ts';
+import { publishGap } from './policy-gap.ts';
 
 test("POLICY-5 there are rules and warnings only while the node's CNI plugin does not enforce policies", async () => {
   const client = new FakeKubeClient({ clock });
@@ -53,5 +54,21 @@ test("POLICY-5 there are rules and warnings only while the node's CNI plugin doe
   } finally {
     stop.abort();
     await policies.stop();
+  }
+});
+
+test('the Node has an annotation only while it cannot enforce policies', async () => {
+  const client = new FakeKubeClient({ clock });
+  await client.create(Node, { metadata: { name: 'n1' }, spec: {} });
+  for (const gap of ['nftables is not available', undefined]) {
+    const informers = createInformerFactory(client, { clock, random: seededRandom(1), log });
+    const stop = new AbortController();
+    publishGap({ client, informers, nodeName: 'n1', clock, log }, gap);
+    informers.start(stop.signal);
+    const annotation = async () =>
+      (await client.get(Node, { name: 'n1' })).metadata.annotations?.[POLICY_GAP];
+    await eventually(`the annotation is ${gap}`, async () => (await annotation()) === gap).finally(() =>
+      stop.abort(),
+    );
   }
 });

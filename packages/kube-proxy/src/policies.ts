@@ -1,4 +1,4 @@
-import { EndpointSlice, Namespace, NetworkPolicy, Node, Pod } from '@kubelab/api';
+import { EndpointSlice, Namespace, NetworkPolicy, Node, Pod, Service } from '@kubelab/api';
 import { otherEnforcerOf } from '@kubelab/api/cni';
 import { type InformerFactory, watch, type Watched } from '@kubelab/client';
 import type { IpFamily } from '@kubelab/component-base/ip';
@@ -54,8 +54,9 @@ export class Policies {
     const changed = () => this.#policiesChanged();
     this.#policies.of(NetworkPolicy).addHandler({ onAdd: (policy) => void this.#added.push(policy) });
     this.#policies.of(NetworkPolicy).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
-    const slicesChanged = () => this.#changed();
-    informers.of(EndpointSlice).addHandler({ onAdd: slicesChanged, onUpdate: slicesChanged });
+    const update = () => this.#changed();
+    informers.of(EndpointSlice).addHandler({ onAdd: update, onUpdate: update });
+    informers.of(Service).addHandler({ onAdd: update, onUpdate: update, onDelete: update });
   }
 
   /** Waits for the list of policies. If there are none, the rules of an earlier process are removed. */
@@ -111,6 +112,7 @@ export class Policies {
       policies: this.#policies.of(NetworkPolicy).list(),
       pods: pods.list(),
       namespaces: namespaces.list(),
+      services: this.#deps.informers.of(Service).list(),
       nodeName,
       nodeAddresses: nodes
         .flatMap(({ status }) => status?.addresses ?? [])

@@ -22,6 +22,7 @@ export const networkPolicies: ComponentOptions<typeof flags> = {
     const policies = await policiesOf(
       mayUseIpvs ? { ...deps, flags: { ...flags, 'proxy-mode': 'ipvs' } } : deps,
       settings,
+      flags['proxy-mode'] === 'userspace',
     );
     onStop(() => policies.stop());
     informers.start(signal);

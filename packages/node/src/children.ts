@@ -145,6 +145,7 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'metrics-bind-address': '127.0.0.1:10249',
     'cluster-cidr': flags['cluster-cidr'],
     'service-cluster-ip-range': flags['service-cluster-ip-range'],
+    'other-cni': flags.cni === 'none' || undefined,
     'conntrack-tcp-timeout-established': '24h',
     'conntrack-tcp-timeout-close-wait': '1h',
     ...passedOn('kube-proxy', flags),

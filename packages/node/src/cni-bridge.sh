@@ -111,9 +111,11 @@ link set $CNI_IFNAME up"
     ips=
     routes=
     # assign VERSION ADDRESS GATEWAY EVERYWHERE [OPTION]
+    # Only the gateway is on the pod's link. The node routes all other packets, so its rules apply without br_netfilter.
     assign() {
       steps="$steps
-address add $2 dev $CNI_IFNAME $5
+address add $2 dev $CNI_IFNAME noprefixroute $5
+route add $3 dev $CNI_IFNAME
 route add $4 via $3 dev $CNI_IFNAME"
       ips="$ips${ips:+,}{\"version\":\"$1\",\"interface\":0,\"address\":\"$2\",\"gateway\":\"$3\"}"
       routes="$routes${routes:+,}{\"dst\":\"$4\",\"gw\":\"$3\"}"

@@ -53,6 +53,11 @@ test("a pod gets an address and a route of each family, and its node's MTU", { s
     assert.match(lines.join('\n'), wanted);
 });
 
+test('a pod sends packets for the other pods of its node to the gateway', { skip }, () => {
+  const script = 'add a >/run/a; ip -n a route get 10.244.3.3; ip -n a route get fd00:3::3';
+  assert.match(onNode('10.244.3.0/24,fd00:3::/64', script), /via 10\.244\.3\.1 [^]*via fd00:3::1 /);
+});
+
 test('pods that start concurrently get different addresses, and a released address is reused', {
   skip,
 }, () => {

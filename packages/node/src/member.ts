@@ -25,6 +25,7 @@ import { prepareCrio } from './crio.ts';
 import { nodeFlags } from './flags.ts';
 import { addHostNames } from './hosts-file.ts';
 import { chooseIptables, placeMounts, prepareNode } from './prepare.ts';
+import { stopRedirects } from './redirects.ts';
 
 const CIDR_POLL_MS = 50;
 
@@ -67,6 +68,7 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     }
     // 1. Prepare the engine's environment: writable cgroups, no stale sockets, IP forwarding.
     const cgroups = await prepareNode(flags, log);
+    await stopRedirects().catch((err: unknown) => log.warn('could not turn off ICMP redirects', { err }));
     const isContainerd = flags.runtime === 'containerd';
     const snapshotter = isContainerd ? await chooseSnapshotter(flags['data-dir']) : undefined;
     const settings = await readEngineSettings(flags['config-dir']);

@@ -1,12 +1,16 @@
 /** Resolves the selectors and port names of NetworkPolicies. kube-proxy builds packet rules from this, and `why` predicts them. */
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 import { isPodTerminal } from '../helpers/pods.ts';
-import type { DeepReadonly, Namespace, NetworkPolicy, Pod } from '../index.ts';
+import type { DeepReadonly, Namespace, NetworkPolicy, Pod, Service } from '../index.ts';
 import { labelSelectorMatcher } from '../selectors/labels.ts';
+import { DNS_PORTS } from './cluster-dns.ts';
+import { isWithin } from './service-ports.ts';
 
 export interface PolicySubjects {
   readonly pods: readonly DeepReadonly<Pod>[];
   readonly namespaces: readonly DeepReadonly<Namespace>[];
+  /** The Services of Ingresses and Gateways show the ports of the ingress controller. */
+  readonly services: readonly DeepReadonly<Service>[];
   /**
    * The cluster DNS addresses. If the DNS server runs directly on the nodes, network policies treat it as if it ran in the usual
    * `kube-dns` pods.
@@ -23,8 +27,30 @@ export const DNS_LABELS = { 'k8s-app': 'kube-dns' };
 /** The labels that policies use to select the ingress controller, which runs directly on the nodes. */
 export const INGRESS_LABELS = { 'k8s-app': 'kubelab-ingress' };
 
+/** The ports that the ingress controller has even without an Ingress or a Gateway. */
+const INGRESS_PORTS = [
+  { name: 'http', protocol: 'TCP', port: 80 },
+  { name: 'https', protocol: 'TCP', port: 443 },
+  { name: 'metrics', protocol: 'TCP', port: 10_254 },
+] as const;
+
 export type Direction = 'ingress' | 'egress';
+export type PolicyRule = ReturnType<typeof rulesOf>[number];
 type Labels = Readonly<Record<string, string>>;
+
+interface Port {
+  readonly protocol: string;
+  readonly port: number;
+  readonly name?: string | undefined;
+  /** The port of the Service that leads here. A controller in a pod would listen on it, so policies may name it. */
+  readonly servicePort?: number;
+}
+
+/** A port of cluster DNS or the ingress controller on a node, which policies treat as a port of a pod. */
+export interface BuiltInSocket extends Port {
+  readonly address: string;
+  readonly labels: Labels;
+}
 
 interface Endpoint {
   readonly namespace: string;
@@ -39,6 +65,8 @@ export class PolicyModel {
   readonly family: IpFamily;
   readonly dnsAddresses: readonly string[];
   readonly nodeAddresses: readonly string[];
+  readonly ingressPorts: readonly Port[];
+  readonly sockets: readonly BuiltInSocket[];
   readonly #endpoints: readonly Endpoint[];
   readonly #namespaceLabels: ReadonlyMap<string, Labels>;
 
@@ -50,22 +78,14 @@ export class PolicyModel {
       .filter(isOfFamily)
       .filter((address) => !ofPods.some((pod) => pod.address === address));
     this.nodeAddresses = input.nodeAddresses.filter(isOfFamily);
-    const dns = dnsAddresses.map((address) => ({
-      namespace: 'kube-system',
-      labels: DNS_LABELS,
-      address,
-      namedPorts: new Map([
-        ['udp/dns', 53],
-        ['tcp/dns-tcp', 53],
-      ]),
-    }));
-    const ingress = this.nodeAddresses.map((address) => ({
-      namespace: 'kube-system',
-      labels: INGRESS_LABELS,
-      address,
-      namedPorts: new Map<string, number>(),
-    }));
-    this.#endpoints = [...ofPods, ...dns, ...ingress];
+    this.ingressPorts = [...INGRESS_PORTS, ...input.services.flatMap(ingressPortsOf)];
+    const socketsOf = (labels: Labels, addresses: readonly string[], ports: readonly Port[]) =>
+      addresses.flatMap((address) => ports.map((port) => ({ ...port, address, labels })));
+    this.sockets = [
+      ...socketsOf(DNS_LABELS, dnsAddresses, DNS_PORTS),
+      ...socketsOf(INGRESS_LABELS, this.nodeAddresses, this.ingressPorts),
+    ];
+    this.#endpoints = ofPods;
     this.#namespaceLabels = new Map(namespaces.map(({ metadata }) => [metadata.name, metadata.labels ?? {}]));
     this.dnsAddresses = dnsAddresses;
   }
@@ -76,9 +96,31 @@ export class PolicyModel {
     return this.#endpoints.filter((endpoint) => endpoint.nodeName === nodeName && isSelected(endpoint));
   }
 
-  /** Returns the addresses that a peer's selectors match, for a policy in `namespace`. */
-  addressesOf(namespace: string, peer: DeepReadonly<Peer>): string[] {
-    return this.#endpoints.filter(this.#peerMatcher(namespace, peer)).map(({ address }) => address);
+  /**
+   * Returns the addresses that a peer's selectors match, for a policy in `namespace`. The ingress controller
+   * connects to pods from the nodes' addresses. As a destination, it is only its `sockets`.
+   */
+  addressesOf(namespace: string, peer: DeepReadonly<Peer>, direction: Direction): string[] {
+    const ofPods = this.#endpoints.filter(this.#peerMatcher(namespace, peer)).map(({ address }) => address);
+    const hasNodes = direction === 'ingress' && this.selectsBuiltIn(namespace, peer, INGRESS_LABELS);
+    return hasNodes ? [...ofPods, ...this.nodeAddresses] : ofPods;
+  }
+
+  /** Reports whether a peer's selectors match the component that has these labels. */
+  selectsBuiltIn(namespace: string, peer: DeepReadonly<Peer>, labels: Labels): boolean {
+    return this.#peerMatcher(namespace, peer)({ namespace: 'kube-system', labels });
+  }
+
+  /** Returns the sockets that an egress rule of a policy in `namespace` allows. */
+  socketsAllowedBy(namespace: string, { peers, ports }: PolicyRule): BuiltInSocket[] {
+    const isPeer = ({ address, labels }: BuiltInSocket) =>
+      peers.length === 0 ||
+      peers.some((peer) =>
+        peer.ipBlock === undefined
+          ? this.selectsBuiltIn(namespace, peer, labels)
+          : isWithin([peer.ipBlock.cidr], address) && !isWithin(peer.ipBlock.except ?? [], address),
+      );
+    return this.sockets.filter((socket) => hasPort(ports, socket) && isPeer(socket));
   }
 
   portsNamed(protocol: string, name: string): (readonly [address: string, port: number])[] {
@@ -88,7 +130,10 @@ export class PolicyModel {
     });
   }
 
-  #peerMatcher(namespace: string, peer: DeepReadonly<Peer>): (endpoint: Endpoint) => boolean {
+  #peerMatcher(
+    namespace: string,
+    peer: DeepReadonly<Peer>,
+  ): (endpoint: Pick<Endpoint, 'namespace' | 'labels'>) => boolean {
     const pods = labelSelectorMatcher(peer.podSelector ?? {});
     if (peer.namespaceSelector === undefined)
       return (endpoint) => endpoint.namespace === namespace && pods.matches(endpoint.labels);
@@ -98,6 +143,29 @@ export class PolicyModel {
     );
     return (endpoint) => chosen.has(endpoint.namespace) && pods.matches(endpoint.labels);
   }
+}
+
+/** Reports whether a rule's list of ports includes a port. An empty list includes all. */
+export function hasPort(ports: PolicyRule['ports'], own: Port): boolean {
+  return (
+    ports.length === 0 ||
+    ports.some(({ protocol = 'TCP', port, endPort }) => {
+      if (protocol !== own.protocol) return false;
+      if (typeof port !== 'number') return port === undefined || port === own.name;
+      return [own.port, own.servicePort ?? own.port].some((one) => port <= one && one <= (endPort ?? port));
+    })
+  );
+}
+
+/** The ingress controller listens on the ports and the target ports of the Services that it creates. */
+function ingressPortsOf({ metadata, spec }: DeepReadonly<Service>): Port[] {
+  if (metadata.labels?.['app.kubernetes.io/managed-by'] !== INGRESS_LABELS['k8s-app']) return [];
+  return (spec.ports ?? []).flatMap(({ protocol = 'TCP', port, targetPort = port }) => {
+    const name = INGRESS_PORTS.find((one) => one.protocol === protocol && one.port === port)?.name;
+    return [port, Number(targetPort)].flatMap((own) =>
+      Number.isInteger(own) ? { protocol, name, port: own, servicePort: port } : [],
+    );
+  });
 }
 
 /** Returns a policy's rules for one direction. An empty list of peers or ports matches all. */

@@ -28,6 +28,7 @@ import { limitRanger } from './limit-ranger.ts';
 import { namespaceAutoProvision } from './namespace-auto-provision.ts';
 import { namespaceExists } from './namespace-exists.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
+import { networkPolicySupport } from './network-policy-support.ts';
 import { nodeDeclaredFeatureValidator } from './node-declared-features.ts';
 import { nodeRestriction } from './node-restriction.ts';
 import { ownerReferencesPermissionEnforcement } from './owner-references-permission-enforcement.ts';
@@ -170,6 +171,7 @@ export function admissionPlugins(
     certificateConditionTimes(deps.clock),
     podCertificateSigning(deps.authorizer),
     admissionConfiguration,
+    networkPolicySupport(deps),
     ...chosen.map(({ make }) => make(deps)),
   ];
 }

@@ -18,7 +18,7 @@ export function reasonAgainstDocker(gaps: readonly Gap[]): string | undefined {
   // These missing features do not affect the Docker driver. kubelab's image includes nft, and Docker stores its volumes outside the labs'
   // folder.
   const harmless = ({ feature, why }: Gap) =>
-    ['br_netfilter', 'overlay', 'iptables'].includes(feature) || why === 'nft is not installed';
+    ['br_netfilter', 'overlay', 'iptables', 'forwarding'].includes(feature) || why === 'nft is not installed';
   return gaps.find((gap) => !harmless(gap))?.why;
 }
 

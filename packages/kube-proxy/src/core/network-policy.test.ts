@@ -33,6 +33,7 @@ const compile = (...policies: NetworkPolicy[]) =>
     policies,
     pods,
     namespaces,
+    services: [],
     nodeName: 'n1',
     dnsAddresses: ['192.0.2.1'],
     nodeAddresses: [],
@@ -78,19 +79,25 @@ suite('network policies', () => {
     assert.ok(elements(rules, 'named-tcp-http').includes('10.244.0.2 . 8080'));
   });
 
-  test('cluster DNS can be selected as a peer by its usual labels', () => {
+  test('cluster DNS can be selected as a peer by its usual labels, on its own ports only', () => {
     const peer = { podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } }, namespaceSelector: {} };
     const all = [...namespaces, { metadata: { name: 'kube-system' } } as unknown as Namespace];
     const rules = compilePolicies({
       policies: [policy({ podSelector: {}, policyTypes: ['Egress'], egress: [{ to: [peer] }] })],
       pods,
       namespaces: all,
+      services: [],
       nodeName: 'n1',
       dnsAddresses: ['192.0.2.1'],
       nodeAddresses: [],
     });
-    const peers = [...rules.maps.keys()].find((name) => name.startsWith('peers-')) ?? '';
-    assert.deepEqual(elements(rules, peers), ['192.0.2.1']);
+    const named = (prefix: string) => [...rules.maps.keys()].find((name) => name.startsWith(prefix)) ?? '';
+    assert.deepEqual(elements(rules, named('peers-')), []);
+    assert.deepEqual(elements(rules, named('sockets-')), [
+      '192.0.2.1 . udp . 53',
+      '192.0.2.1 . tcp . 53',
+      '192.0.2.1 . tcp . 9153',
+    ]);
   });
 
   test("if DNS runs in pods, the ingress controller's labels select the nodes, and never those pods", () => {
@@ -99,6 +106,7 @@ suite('network policies', () => {
       policies: [policy({ podSelector: {}, ingress: [{ from: [peer] }] })],
       pods,
       namespaces: [{ metadata: { name: 'kube-system' } } as unknown as Namespace],
+      services: [],
       nodeName: 'n1',
       dnsAddresses: ['10.244.0.3'],
       nodeAddresses: ['192.0.2.1', '192.0.2.2', '2001:db8::1'],

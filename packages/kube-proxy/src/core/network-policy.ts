@@ -1,10 +1,12 @@
 import type { NetworkPolicy } from '@kubelab/api';
 import {
   type Direction,
+  DNS_LABELS,
   directionsOf,
   type Peer,
   PolicyModel,
   type PolicyPort,
+  type PolicyRule,
   type PolicySubjects,
   rulesOf,
 } from '@kubelab/api/policy-model';
@@ -38,6 +40,10 @@ export function compilePolicies(input: PolicyInput): RuleSet {
   return compiler.rules(input.hasIpvs === true);
 }
 
+function portKey({ protocol, port }: { readonly protocol: string; readonly port: number }): string {
+  return `${protocol.toLowerCase()} . ${port}`;
+}
+
 class PolicyCompiler {
   readonly #model: PolicyModel;
   readonly #nodeName: string;
@@ -61,10 +67,7 @@ class PolicyCompiler {
     if (targets.length === 0) return;
     for (const direction of directionsOf(policy)) {
       const chain = `${direction}-${shortHash(`${namespace}/${name}`)}`;
-      const field = direction === 'ingress' ? 'saddr' : 'daddr';
-      const rules = rulesOf(policy, direction).flatMap(({ peers, ports }) =>
-        this.#allow(field, namespace, peers, ports),
-      );
+      const rules = rulesOf(policy, direction).flatMap((rule) => this.#allow(direction, namespace, rule));
       this.#chains.set(chain, rules);
       for (const { address } of targets) {
         const known = this.#selected[direction].get(address);
@@ -85,6 +88,8 @@ class PolicyCompiler {
     this.#sets.set('itself', setOfKeys(`${this.#type} . ${this.#type}`, pairs));
     this.#sets.set('dns-servers', setOfKeys(this.#type, this.#model.dnsAddresses));
     this.#sets.set('nodes', setOfKeys(this.#type, this.#model.nodeAddresses));
+    const ingressPorts = this.#model.ingressPorts.map(portKey);
+    this.#sets.set('ingress-ports', setOfKeys('inet_proto . inet_service', ingressPorts));
     const ip = this.#ip;
     const known = ['ct state established,related accept', `${ip} saddr . ${ip} daddr @itself accept`];
     // Always allow neighbour discovery, the IPv6 equivalent of ARP.
@@ -104,13 +109,14 @@ class PolicyCompiler {
       ...known,
       `${ip} daddr vmap @ingress-pods`,
     ]);
-    // Apply egress policies to the DNS queries that pods send to this node, because NetworkPolicies assume that cluster DNS runs in pods.
-    // All other connections from a pod to its own node are allowed.
-    this.#chains.set('to-dns', [
+    // Apply egress policies to the ports of cluster DNS and the ingress controller on this node, because
+    // NetworkPolicies assume that both run in pods. All other connections from a pod to its own node are allowed.
+    this.#chains.set('to-node', [
       // IPVS rewrites the destination at priority 99, so this chain must run after that.
       `type filter hook input priority ${hasIpvs ? 110 : -20};`,
       ...known,
-      `${ip} daddr @dns-servers meta l4proto { tcp, udp } th dport 53 ${ip} saddr vmap @egress-pods`,
+      `${ip} daddr @dns-servers meta l4proto { tcp, udp } th dport { 53, 9153 } ${ip} saddr vmap @egress-pods`,
+      `meta l4proto . th dport @ingress-ports ${ip} saddr vmap @egress-pods`,
     ]);
     // The ingress controller on this node connects to pods from the node's address. Apply NetworkPolicy ingress rules to these connections,
     // just as to those from ingress controllers on other nodes. The node's other connections to its own pods are always allowed, because
@@ -148,19 +154,27 @@ class PolicyCompiler {
   }
   // #endregion
 
-  #allow(
-    field: 'saddr' | 'daddr',
-    namespace: string,
-    peers: readonly DeepReadonly<Peer>[],
-    ports: readonly DeepReadonly<PolicyPort>[],
-  ): string[] {
+  #allow(direction: Direction, namespace: string, rule: PolicyRule): string[] {
+    const { peers, ports } = rule;
     const byPeer =
-      peers.length === 0 ? [''] : peers.flatMap((peer) => this.#peerMatch(field, namespace, peer));
+      peers.length === 0 ? [''] : peers.flatMap((peer) => this.#peerMatch(direction, namespace, peer));
     const byPort = ports.length === 0 ? [''] : ports.map((port) => this.#portMatch(port));
-    return byPeer.flatMap((peer) => byPort.map((port) => `${peer}${port}accept`));
+    const matches = byPeer.flatMap((peer) => byPort.map((port) => `${peer}${port}`));
+    if (direction === 'egress') matches.push(...this.#socketMatch(namespace, rule));
+    return matches.map((match) => `${match}accept`);
   }
 
-  #peerMatch(field: string, namespace: string, peer: DeepReadonly<Peer>): string[] {
+  #socketMatch(namespace: string, rule: PolicyRule): string[] {
+    const sockets = this.#model.socketsAllowedBy(namespace, rule);
+    if (sockets.length === 0) return [];
+    const name = `sockets-${shortHash(JSON.stringify([namespace, rule]))}`;
+    const keys = sockets.map((socket) => `${socket.address} . ${portKey(socket)}`);
+    this.#sets.set(name, setOfKeys(`${this.#type} . inet_proto . inet_service`, keys));
+    return [`${this.#ip} daddr . meta l4proto . th dport @${name} `];
+  }
+
+  #peerMatch(direction: Direction, namespace: string, peer: DeepReadonly<Peer>): string[] {
+    const field = direction === 'ingress' ? 'saddr' : 'daddr';
     if (peer.ipBlock !== undefined) {
       const { cidr, except = [] } = peer.ipBlock;
       // An ipBlock of the other IP family cannot match any connection in this table.
@@ -168,17 +182,21 @@ class PolicyCompiler {
       const but = except.length === 0 ? '' : `${this.#ip} ${field} != { ${except.join(', ')} } `;
       return [`${this.#ip} ${field} ${cidr} ${but}`];
     }
-    const name = `peers-${shortHash(JSON.stringify([peer.namespaceSelector ?? namespace, peer.podSelector ?? {}]))}`;
+    const selectors = [direction, peer.namespaceSelector ?? namespace, peer.podSelector ?? {}];
+    const name = `peers-${shortHash(JSON.stringify(selectors))}`;
     if (!this.#sets.has(name)) {
-      const addresses = this.#model.addressesOf(namespace, peer);
+      const addresses = this.#model.addressesOf(namespace, peer, direction);
       this.#sets.set(name, setOfKeys(this.#type, addresses));
     }
     const match = `${this.#ip} ${field} @${name} `;
     const hasNodes = this.#model.nodeAddresses.some((node) => this.#sets.get(name)?.elements.has(node));
-    if (field === 'daddr' || !hasNodes) return [match];
+    // Cluster DNS only connects to pods that are DNS servers themselves.
+    const isDns = direction === 'ingress' && this.#model.selectsBuiltIn(namespace, peer, DNS_LABELS);
+    const fromDns = isDns ? [`${this.#ip} saddr @dns-servers th dport 53 `] : [];
+    if (!hasNodes) return [match, ...fromDns];
     // The ingress controller connects to the pod's own address. What comes from a node to a host port or a node
     // port here is another client, such as a masqueraded pod.
-    return [`${match}${this.#ip} saddr != @nodes `, `${match}ct status & dnat == 0 `];
+    return [`${match}${this.#ip} saddr != @nodes `, `${match}ct status & dnat == 0 `, ...fromDns];
   }
 
   #portMatch({ protocol = 'TCP', port, endPort }: DeepReadonly<PolicyPort>): string {

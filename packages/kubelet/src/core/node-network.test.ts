@@ -30,16 +30,11 @@ test('traffic that leaves the pod network is masqueraded, and host ports are for
     ownIps: ['192.0.2.1'],
     dnsIps: ['10.96.0.10'],
     hostPorts: ports,
-    isBridgeFiltered: true,
   };
   const rules = nftRules(input);
   const fromPods = 'ip saddr 10.244.1.0/24 ip daddr { 10.244.1.2 } ct status dnat masquerade';
   assert.match(rules, /ip saddr 127\.0\.0\.0\/8 ip daddr \{ 10\.244\.1\.2 \} ct status dnat masquerade/);
   assert.ok(!rules.includes(fromPods), 'a pod is seen by its own address');
-  assert.ok(
-    nftRules({ ...input, isBridgeFiltered: false }).includes(fromPods),
-    'unless answers would miss the rules',
-  );
   assert.match(
     rules,
     /ip saddr 10\.244\.1\.0\/24 ip daddr != \{ 10\.244\.0\.0\/16, 224\.0\.0\.0\/4 \} masquerade/,
@@ -69,7 +64,6 @@ test('a dual-stack node has pod CIDR routes and nftables rules for both IPv4 and
     ownIps: ['192.0.2.1', 'fd00::1'],
     dnsIps: [],
     hostPorts,
-    isBridgeFiltered: true,
   });
   assert.match(rules, /ip saddr 10\.244\.1\.0\/24 ip daddr != \{ 10\.244\.0\.0\/16, 224/);
   assert.match(rules, /ip6 saddr fd00:244:1::\/64 ip6 daddr != \{ fd00:244::\/56, ff00::\/8 \} masquerade/);

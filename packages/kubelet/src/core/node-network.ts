@@ -122,13 +122,6 @@ export interface RulesInput {
   /** The addresses of the cluster DNS Service. */
   readonly dnsIps: readonly string[];
   readonly hostPorts: readonly HostPort[];
-  /**
-   * True if traffic between pods on the same node passes through these rules (`bridge-nf-call-iptables`).
-   *
-   * If false, a local pod's request to a host port must be masqueraded with the node's address. Without masquerading, the response would go
-   * straight to the client pod, and the NAT would not be reversed.
-   */
-  readonly isBridgeFiltered: boolean;
 }
 
 export const NFT_TABLE = 'kubelab-kubelet';
@@ -182,18 +175,11 @@ function familyRules(family: IpFamily, podCidr: string, input: RulesInput): stri
     (podIp) => `    ${ip} saddr ${podIp} ${ip} daddr ${podIp} ct status dnat masquerade`,
   );
   const set = `{ ${targets.toSorted().join(', ')} }`;
-  const bypass =
-    targets.length === 0
-      ? []
-      : [
-          // Requests from 127.0.0.1 are masqueraded, because a pod cannot send its response to the node's loopback address.
-          ...(family === 'IPv4'
-            ? [`    ip saddr 127.0.0.0/8 ip daddr ${set} ct status dnat masquerade`]
-            : []),
-          ...(input.isBridgeFiltered
-            ? []
-            : [`    ${ip} saddr ${podCidr} ${ip} daddr ${set} ct status dnat masquerade`]),
-        ];
+  // Requests from 127.0.0.1 are masqueraded, because a pod cannot send its response to the node's loopback address.
+  const loopback =
+    targets.length > 0 && family === 'IPv4'
+      ? [`    ip saddr 127.0.0.0/8 ip daddr ${set} ct status dnat masquerade`]
+      : [];
   return [
     `table ${ip} ${NFT_TABLE}`,
     `delete table ${ip} ${NFT_TABLE}`,
@@ -201,7 +187,7 @@ function familyRules(family: IpFamily, podCidr: string, input: RulesInput): stri
     '  chain postrouting {',
     '    type nat hook postrouting priority 100; policy accept;',
     ...hairpin,
-    ...bypass,
+    ...loopback,
     ...dnsIps.map((dns) => `    ct original ${ip} daddr ${dns} ${ip} daddr != ${dns} return`),
     `    ${ip} saddr ${podCidr} ${ip} daddr != { ${inside.join(', ')} } masquerade`,
     '  }',
@@ -239,10 +225,7 @@ export function iptablesRules(podCidr: string, input: RulesInput): string {
       `-d ${port.addresses.join(',')} -p ${port.protocol} --dport ${port.hostPort} ` +
       `-j DNAT --to-destination ${hostPort(port.podIp, port.containerPort)}`,
   );
-  const sources = [
-    ...(family === 'IPv4' ? ['127.0.0.0/8'] : []),
-    ...(input.isBridgeFiltered ? [] : [podCidr]),
-  ];
+  const sources = family === 'IPv4' ? ['127.0.0.0/8'] : [];
   const masquerade = [
     ...targets.flatMap((podIp) =>
       [podIp, ...sources].map(

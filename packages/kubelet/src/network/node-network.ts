@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -6,7 +5,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { logFailure } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { type IpFamily, ipFamilyOf, splitList } from '@kubelab/component-base/ip';
-import { pathExists } from '@kubelab/component-base/path-exists';
 import type { KubeletContext } from '../context.ts';
 import {
   fallbackRoutes,
@@ -133,7 +131,6 @@ export class NodeNetwork {
       ),
       dnsIps: flags['cluster-dns'].filter((address) => isIP(address) !== 0),
       hostPorts,
-      isBridgeFiltered: isBridgeFiltered(),
     };
     const rules = nftRules(input);
     if (rules === this.#appliedRules) return;
@@ -197,13 +194,6 @@ export class NodeNetwork {
       this.#options.log.warn('failed to enable IP forwarding: pods will not reach other nodes', { err });
     }
   }
-}
-
-/** Reports whether bridged traffic passes through netfilter (`bridge-nf-call-iptables`). */
-function isBridgeFiltered(): boolean {
-  // Without the kernel module there is no such file.
-  const path = '/proc/sys/net/bridge/bridge-nf-call-iptables';
-  return pathExists(path) && readFileSync(path, 'utf8').trim() === '1';
 }
 
 async function readRouteTable(): Promise<string> {

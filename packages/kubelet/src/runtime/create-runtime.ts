@@ -26,7 +26,8 @@ export async function createRuntime({ flags, nodeName, clock, podCidr }: Runtime
   }
   const { dockerRuntime } = await import('./docker/docker-runtime.ts');
   const families = () => splitList(podCidr() ?? '0.0.0.0/0').map(ipFamilyOf);
-  return dockerRuntime({ endpoint, nodeName, clock, families, logLimits: logLimits(flags) });
+  const managesNetwork = flags['manage-network'];
+  return dockerRuntime({ endpoint, nodeName, clock, families, managesNetwork, logLimits: logLimits(flags) });
 }
 
 /** Recognizes CRI runtimes by the usual names of their sockets, because the socket may not exist yet. */

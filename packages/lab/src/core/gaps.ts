@@ -5,11 +5,11 @@ const EFFECTS = {
     'CPU and memory limits are not enforced, "kubectl top" is not accurate, and device access is not restricted',
   cpu: 'CPU requests and limits are not enforced',
   memory: 'memory limits are not enforced, and "kubectl top" is not accurate',
-  nftables: 'NetworkPolicies are not enforced',
+  nftables: 'NetworkPolicies are rejected',
   iptables:
     "pods cannot reach other machines, host ports do not work, and no firewall protects the lab's addresses from the local network",
-  br_netfilter:
-    'NetworkPolicies are not enforced between pods on the same node, and Flannel cannot be used as the CNI plugin',
+  forwarding: 'pods cannot reach other machines',
+  br_netfilter: 'Flannel cannot be used as the CNI plugin',
   overlay: 'every container gets a full copy of its image, which takes time and disk space',
   root: 'block volumes, NFS mounts and ipvs mode are not available',
 } as const;

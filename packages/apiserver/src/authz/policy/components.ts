@@ -80,6 +80,7 @@ export const componentRoles: readonly BootstrapRole[] = [
     rules: [
       allow('list watch').of('networking.k8s.io', 'networkpolicies'),
       allow('list watch').of('', 'pods namespaces'),
+      allow('patch').of('', 'nodes/status'),
     ],
     subjects: [user('system:kube-proxy')],
   },

@@ -62,6 +62,8 @@ export function cgroups(facts: Facts, driver: DriverCapabilities): Verdict | und
 
 export function netfilter(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
   const gaps = gapsOf(facts, driver, 'nftables', 'iptables');
+  if (gaps.length === 0)
+    return warning(gapsOf(facts, driver, 'forwarding'), 'set net.ipv4.ip_forward=1 when you create the sandbox');
   const mode = gaps.length > 1 ? 'a proxy in user space' : 'iptables';
   return warning(
     gaps,
@@ -87,16 +89,11 @@ export function modules(facts: Facts, driver: DriverCapabilities): Verdict | und
   }
   const advice =
     isFixed === true
-      ? 'to test a NetworkPolicy, put its client and server on different nodes'
+      ? "use kubelab's own pod network, which does not need it"
       : asRoot('modprobe br_netfilter', facts, driver);
   const loaded = ['br_netfilter', ...(missingModules === undefined ? [] : MODULES)].join(', ');
   const gaps = gapsOf(facts, driver, 'br_netfilter');
-  // Without nftables, NetworkPolicies do not work between nodes either, so that advice would not help.
-  const hasPolicies = gapsOf(facts, driver, 'nftables').length === 0;
-  return (
-    warning(gaps, hasPolicies ? advice : 'test NetworkPolicies on another machine') ??
-    (filtersBridges === true ? fine(loaded) : undefined)
-  );
+  return warning(gaps, advice) ?? (filtersBridges === true ? fine(loaded) : undefined);
 }
 
 export function overlay(facts: Facts, driver: DriverCapabilities): Verdict | undefined {

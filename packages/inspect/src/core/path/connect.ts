@@ -12,7 +12,7 @@ import { SERVICES } from '../why/kinds.ts';
 import { checkCertificates } from './certificates.ts';
 import { ipLike, keyOf, type Trip, urlWith } from './cluster.ts';
 import { checkSocket, portAdvice, withDiagnosis } from './listeners.ts';
-import { checkPolicies, dnsAddresses } from './policies.ts';
+import { builtInSocketsAt, checkPolicies } from './policies.ts';
 import { isLoopback } from './sockets.ts';
 import { failed, failureIn, passed, replaceIn, type Step, unsure, worstOf } from './steps.ts';
 
@@ -262,14 +262,13 @@ async function toEndpoints(
   ];
 }
 
-/** Applies the client's egress policies. They exempt the pod itself, and its node except for DNS. */
+/** Applies the client's egress policies. They exempt the pod itself, and its node except for DNS and the ingress controller. */
 function leave(trip: Trip, to: Target): Step[] {
   const { client, node } = trip;
-  const isDns = to.port === 53 && dnsAddresses(trip).includes(to.address);
   if (
     client === undefined ||
     trip.podAt(to.address) === client ||
-    (trip.nodeAt(to.address) === node && !isDns)
+    (trip.nodeAt(to.address) === node && builtInSocketsAt(trip, to).length === 0)
   )
     return [];
   return [checkPolicies(trip, 'egress', client, [to.address], to)];

@@ -5,6 +5,7 @@ import {
   type Direction,
   directionsOf,
   DNS_LABELS,
+  hasPort as includesPort,
   INGRESS_LABELS,
   PolicyModel,
   rulesOf,
@@ -16,9 +17,25 @@ import { ipLike, ipsOf, keyOf, type Trip } from './cluster.ts';
 import { explainDenial, type Rule, stableLabels } from './policy-advice.ts';
 import { failed, passed, type Step, unsure } from './steps.ts';
 
-export function dnsAddresses({ slices }: Trip): string[] {
+function dnsAddresses({ slices }: Trip): string[] {
   return slices('kube-system/kube-dns').flatMap(({ endpoints }) =>
     (endpoints ?? []).flatMap(({ addresses }) => addresses),
+  );
+}
+
+function modelFor(trip: Trip, to: Target): PolicyModel {
+  return new PolicyModel({
+    ...trip,
+    family: ipFamilyOf(to.address),
+    dnsAddresses: dnsAddresses(trip),
+    nodeAddresses: trip.nodes.flatMap(ipsOf),
+  });
+}
+
+/** Returns the sockets of cluster DNS and the ingress controller that have this address and port. */
+export function builtInSocketsAt(trip: Trip, to: Target, model = modelFor(trip, to)) {
+  return model.sockets.filter(
+    ({ address, protocol, port }) => address === to.address && protocol === trip.protocol && port === to.port,
   );
 }
 
@@ -37,12 +54,8 @@ export function checkPolicies(
 ): Step {
   const name = direction === 'egress' ? 'Egress' : 'Ingress';
   const family = ipFamilyOf(to.address);
-  const model = new PolicyModel({
-    ...trip,
-    family,
-    dnsAddresses: dnsAddresses(trip),
-    nodeAddresses: trip.nodes.flatMap(ipsOf),
-  });
+  const model = modelFor(trip, to);
+  const sockets = direction === 'egress' ? builtInSocketsAt(trip, to, model) : [];
   const { namespace = '' } = pod.metadata;
   const own = ipLike(pod, to.address);
   const policies = trip.policies.filter(
@@ -57,22 +70,23 @@ export function checkPolicies(
     rulesOf(policy, direction).map((rule, index) => ({ ...rule, index, policy: nameOf(policy) })),
   );
   const hasPort = ({ ports }: Rule) =>
-    ports.length === 0 ||
-    ports.some(({ protocol = 'TCP', port, endPort }) => {
-      if (protocol !== trip.protocol) return false;
-      if (typeof port !== 'string')
-        return port === undefined || (port <= to.port && to.port <= (endPort ?? port));
-      return model
-        .portsNamed(protocol, port)
-        .some(([address, number]) => address === to.address && number === to.port);
-    });
+    [{ protocol: trip.protocol, port: to.port }, ...sockets].some((own) => includesPort(ports, own)) ||
+    ports.some(
+      ({ protocol = 'TCP', port }) =>
+        protocol === trip.protocol &&
+        typeof port === 'string' &&
+        model
+          .portsNamed(protocol, port)
+          .some(([address, number]) => address === to.address && number === to.port),
+    );
   const hasPeer = ({ peers }: Pick<Rule, 'peers'>, address: string | undefined) =>
     peers.length === 0 ||
     peers.some((peer) => {
       if (peer.ipBlock === undefined)
         return (
-          model.addressesOf(namespace, peer).includes(address ?? '') &&
-          !(isTranslated && model.nodeAddresses.includes(address ?? ''))
+          sockets.some(({ labels }) => model.selectsBuiltIn(namespace, peer, labels)) ||
+          (model.addressesOf(namespace, peer, direction).includes(address ?? '') &&
+            !(isTranslated && model.nodeAddresses.includes(address ?? '')))
         );
       const { cidr, except = [] } = peer.ipBlock;
       if (address === undefined)
@@ -82,7 +96,7 @@ export function checkPolicies(
   const open = rules.filter(hasPort);
   const denied = others.filter((address) => !open.some((rule) => hasPeer(rule, address)));
   const [other] = denied.length === 0 ? others : denied;
-  const peer = describePeer(trip, direction, other, to.port);
+  const peer = describePeer(trip, other, sockets[0]?.labels);
   if (peer.name.startsWith(`${namespace}/`)) peer.name = peer.name.slice(namespace.length + 1);
   const [from, target] = direction === 'egress' ? [nameOf(pod), peer.name] : [peer.name, nameOf(pod)];
   const what = `${from} to reach ${target} on ${trip.protocol} port ${to.port}`;
@@ -134,9 +148,8 @@ export function checkPolicies(
 /** Names the other end of a connection. `entry` selects it in a rule, if that is possible without selecting much else. */
 function describePeer(
   trip: Trip,
-  direction: Direction,
   address: string | undefined,
-  port: number,
+  builtInLabels: object | undefined,
 ): { name: string; entry?: Rule['peers'][number] | undefined } {
   const pods = (namespace = '', matchLabels: Record<string, string> = {}) =>
     Object.keys(matchLabels).length === 0
@@ -146,9 +159,8 @@ function describePeer(
           podSelector: { matchLabels },
         };
   if (address === undefined) return { name: 'a client outside the cluster' };
-  if (direction === 'egress' && port === 53 && dnsAddresses(trip).includes(address))
-    return { name: 'cluster DNS', entry: pods('kube-system', DNS_LABELS) };
-  if (trip.client === undefined && trip.node !== undefined)
+  if (builtInLabels === DNS_LABELS) return { name: 'cluster DNS', entry: pods('kube-system', DNS_LABELS) };
+  if (builtInLabels === INGRESS_LABELS || (trip.client === undefined && trip.node !== undefined))
     return { name: 'the ingress controller', entry: pods('kube-system', INGRESS_LABELS) };
   const [pod, node] = [trip.podAt(address), trip.nodeAt(address)];
   if (pod !== undefined) return { name: keyOf(pod), entry: pods(pod.metadata.namespace, stableLabels(pod)) };

@@ -44,6 +44,7 @@ import {
   pullImage,
   removeImage,
 } from './images.ts';
+import { routeThroughNode } from './pod-routes.ts';
 import { PodPorts, type SandboxPlace } from './port-forward.ts';
 import { privilegedReplacement, unknownCapabilities, withPrivileges } from './privileged.ts';
 import { containerRecord, isSandbox, sandboxRecord } from './records.ts';
@@ -57,6 +58,8 @@ export interface DockerRuntimeOptions {
   readonly clock: Clock;
   /** The IP families of the cluster's pod network, with the primary family first. */
   readonly families?: (() => readonly IpFamily[]) | undefined;
+  /** Whether the engine's bridge is the node's pod network, whose routes the kubelet may change. */
+  readonly managesNetwork?: boolean;
   readonly logLimits?: Partial<LogLimits>;
 }
 
@@ -88,6 +91,12 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
       const container = engine.getContainer(id);
       await call(container.start());
       const info = await call(container.inspect());
+      if (options.managesNetwork === true)
+        await routeThroughNode(info).catch(async (error: unknown) => {
+          // A running sandbox would be used, although its packets bypass the NetworkPolicies.
+          await callUnlessDone(container.remove({ force: true, v: true }));
+          throw error;
+        });
       const sandbox = sandboxRecord(info, families());
       const ips = addressesOfSandbox(sandbox);
       await overwrite(info.HostsPath, await sandboxHosts(config, ips));

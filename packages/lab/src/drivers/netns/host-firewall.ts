@@ -5,9 +5,11 @@
 import type { LabPlan } from '../../core/plan.ts';
 import { findFilterTool, findNatTool, iptablesVariants } from '../../iptables.ts';
 import { failingWith, NOT_INSTALLED, run, tryRun } from '../../run.ts';
+import { enableForwarding } from './forwarding.ts';
 import { forwardRules, hostRules, iptablesHostRules, NFT_TRIAL, networkNames } from './network.ts';
 
 export async function addHostRules(plan: LabPlan): Promise<void> {
+  await enableForwarding();
   const hasNftables = await run(['nft', '-f', '-'], hostRules(plan)).then(
     () => true,
     async (error: unknown) => {

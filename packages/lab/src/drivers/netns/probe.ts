@@ -13,6 +13,7 @@ import { isRunning } from '../../processes/start-time.ts';
 import { CommandError, run, tryRun } from '../../run.ts';
 import { missingTools } from '../../tools.ts';
 import type { Probe } from '../driver.ts';
+import { forwardingGaps } from './forwarding.ts';
 import { NFT_TRIAL } from './network.ts';
 import { nodeEntry } from './node-spec.ts';
 
@@ -89,7 +90,7 @@ export async function tryNode(): Promise<NetnsProbe> {
       (await mappedIds()) < ALL_IDS
         ? [{ feature: 'root', why: 'running in a user namespace, not as root on the host' }]
         : [];
-    return { ok: true, gaps: [...controllers.map(controllerGap), ...found, ...userNamespace] };
+    return { ok: true, gaps: [...controllers.map(controllerGap), ...found, ...(await forwardingGaps()), ...userNamespace] };
   } catch (error) {
     return { ok: false, why: errorMessage(error), isRestricted: isRestriction((error as Error).cause) };
   }
