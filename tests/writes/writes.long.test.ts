@@ -10,6 +10,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { must } from '@kubelab/component-base';
+import { malformedWrites } from '../../packages/apiserver/src/testing/writes/malformed-writes.ts';
 import { prepare, type Result, Sequence } from '../../packages/apiserver/src/testing/writes/sequence.ts';
 import { withoutUpstream } from '../support/upstream.ts';
 import { differencesOf } from './compare.ts';
@@ -23,6 +24,16 @@ const {
   KUBELAB_WRITES_LOG,
 } = process.env;
 const AT_ONCE = 8;
+
+test('both servers reject every wrongly formatted value', { skip: withoutUpstream }, async (t) => {
+  const servers = await startServers();
+  t.after(() => servers.stop());
+  const [description] = await Promise.all([prepare(servers.upstream), prepare(servers.kubelab)]);
+  for (const write of malformedWrites(description)) {
+    const [ours, theirs] = await Promise.all([servers.kubelab(write), servers.upstream(write)]);
+    assert.deepEqual([ours.code, theirs.code], [400, 400], write.name);
+  }
+});
 
 test('at most 1 % of generated write sequences end differently in Kubernetes', {
   skip: withoutUpstream,

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import { repetitions } from '@kubelab/component-base/testing';
 import { Harness } from './testing/harness.ts';
+import { malformedWrites } from './testing/writes/malformed-writes.ts';
 import { prepare, Sequence, type Server } from './testing/writes/sequence.ts';
 
-// `tests/writes/writes.long.test.ts` sends such writes to Kubernetes too, and compares the results.
-test('generated writes to every kind never get a server error', async (t) => {
+async function start(t: TestContext) {
   const api = await Harness.start({ flags: { 'service-node-port-range': '30000-30100' } });
   t.after(() => api.stop());
   await api.namespace('surface');
@@ -13,7 +13,17 @@ test('generated writes to every kind never get a server error', async (t) => {
     const { code, json } = await api.ask(`${method} ${path}`, { body, ...(type && { type }) });
     return { code, body: json };
   };
-  const description = await prepare(server);
+  return { server, description: await prepare(server) };
+}
+
+// `tests/writes/writes.long.test.ts` sends such writes to Kubernetes too, and compares the results.
+test('a wrongly formatted value of any scalar type is rejected', async (t) => {
+  const { server, description } = await start(t);
+  for (const write of malformedWrites(description)) assert.equal((await server(write)).code, 400, write.name);
+});
+
+test('generated writes to every kind never get a server error', async (t) => {
+  const { server, description } = await start(t);
   const accepted = new Set();
   for (let index = 0; index < repetitions(4) * description.subjects.length; index++) {
     const sequence = new Sequence(description, 1, index);

@@ -2,9 +2,9 @@
 import { errors } from '../errors.ts';
 import { invalid } from '../field-errors.ts';
 import { groupVersion, type KubeObject } from '../meta.ts';
-import { complete, conform, DecodeError, definitionOf } from '../schema/index.ts';
+import { checkIntegerLiterals, complete, conform, DecodeError, definitionOf } from '../schema/index.ts';
 import { kindFor, type ServedResource } from '../scheme.ts';
-import { inTextOrder, parseJson } from './json.ts';
+import { inTextOrder, parseJson, withOddLiterals } from './json.ts';
 import { decodeProtobuf, readEnvelope } from './protobuf.ts';
 import { hasProtobuf } from './protobuf-table.ts';
 import { decodeYamlText } from './text.ts';
@@ -106,7 +106,11 @@ function parseBody(body: Uint8Array, contentType: string | undefined, wanted: st
       return inTextOrder(text, [...known, ...unknown]);
     };
     const { apiVersion, kind } = typeMetaOf(value);
-    return { apiVersion, kind, withDuplicates, value: () => value };
+    const checked = (name: string) => {
+      if (type === JSON_TYPE) checkIntegerLiterals(name, withOddLiterals(text));
+      return value;
+    };
+    return { apiVersion, kind, withDuplicates, value: checked };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     const why = `the object provided is unrecognized (must be of type ${wanted})`;

@@ -30,6 +30,24 @@ export function parseJson(text: string): Parsed {
   return { value, duplicates };
 }
 
+/** Matches a whole number with a fraction or an exponent, and the numbers that round to the largest int64. */
+const ODD_LITERAL = /(\d\.0+|\d[eE][+-]?\d+|9223372036854775[89]\d\d)\s*[,\]}]/;
+const INT64_MAX = 2n ** 63n - 1n;
+
+/**
+ * Parses valid JSON again if it may have numbers that only JavaScript takes for 64-bit integers. Each of those
+ * becomes a symbol whose description is its text. Returns undefined for other JSON.
+ */
+export function withOddLiterals(text: string): unknown {
+  if (!ODD_LITERAL.test(text)) return undefined;
+  return JSON.parse(text, (_key, value: unknown, { source = '' }: { source?: string } = {}) =>
+    Number.isInteger(value) &&
+    (/[.eE]/.test(source) || (ODD_LITERAL.test(`${source},`) && BigInt(source) > INT64_MAX))
+      ? Symbol(source)
+      : value,
+  );
+}
+
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const COLON = 0x3a;

@@ -1,13 +1,13 @@
 /** Parses PATCH bodies and applies them to objects. */
 import { attempt } from '@kubelab/component-base';
 import { type Decoded, conformObject } from '../codec/index.ts';
-import { type Parsed, parseJson } from '../codec/json.ts';
+import { type Parsed, parseJson, withOddLiterals } from '../codec/json.ts';
 import { decodeYamlText } from '../codec/text.ts';
 import { parseYaml } from '../codec/yaml.ts';
 import { errors } from '../errors.ts';
 import { rulesOf } from '../kinds/index.ts';
 import { parseGroupVersion } from '../meta.ts';
-import { asSerialized, DecodeError, isObject } from '../schema/index.ts';
+import { asSerialized, checkIntegerLiterals, DecodeError, isObject } from '../schema/index.ts';
 import { STRICT_ERRORS_MAX } from '../schema/conform.ts';
 import { kindFor, type ServedResource } from '../scheme.ts';
 import { jsonPatch } from './json-patch.ts';
@@ -94,6 +94,7 @@ export function applyPatch(resource: ServedResource, object: object, patch: Patc
   // Skip the kind check for a strategic merge patch, which only changes fields within the same kind.
   if (patch.kind !== 'strategic') refuseOtherKind(resource, patched, patch.text);
   try {
+    for (const part of oddParts(patch)) checkIntegerLiterals(resource.schema, part);
     const { object: conformed, unknown } = conformObject(resource, patched);
     return {
       object: conformed,
@@ -103,6 +104,23 @@ export function applyPatch(resource: ServedResource, object: object, patch: Patc
     if (error instanceof DecodeError) throw invalidPatch(patch.text, error.message);
     throw error;
   }
+}
+
+/**
+ * Returns the parts of the object that a patch sets, with `withOddLiterals`. Upstream keeps the text of numbers
+ * only in JSON patches and merge patches.
+ */
+function oddParts({ kind, text }: Patch): unknown[] {
+  if (kind === 'merge') return [withOddLiterals(text)];
+  const operations = kind === 'json' ? (withOddLiterals(text) ?? []) : [];
+  return (operations as { op: string; path: string; value?: unknown }[])
+    .filter(({ op }) => op !== 'test')
+    .map(({ path, value }) =>
+      path
+        .split('/')
+        .slice(1)
+        .reduceRight((inner, key) => ({ [key]: inner }), value),
+    );
 }
 
 function refuseOtherKind(resource: ServedResource, patched: unknown, text: string): void {

@@ -40,6 +40,30 @@ export function conform(
   return { object, unknown: walk.unknown };
 }
 
+/**
+ * Throws DecodeError if an integer field is written as `1.0` or `1e3`, which Go's JSON decoder rejects. `value` is
+ * all or a part of an object, from `withOddLiterals`.
+ */
+export function checkIntegerLiterals(definitionName: string, value: unknown): void {
+  const check = (field: Field | undefined, item: unknown, parent: Definition, path: Walk['path']): void => {
+    if (field === undefined) return;
+    if (typeof item === 'symbol' && field.type.startsWith('int'))
+      throw wrongType(field, `number ${item.description}`, parent, path);
+    if (typeof item !== 'object' || item === null) return;
+    if (field.ref !== undefined) return checkObject(definitionOf(field.ref), item, path);
+    for (const [index, inner] of Object.values(item).entries())
+      check(field.items, inner, parent, [...path, index]);
+  };
+  const checkObject = (definition: Definition, object: object, path: Walk['path']): void => {
+    for (const [key, item] of Object.entries(object))
+      check(definition.fields.get(key), item, definition, [...path, key]);
+  };
+
+  const definition = definitionOf(definitionName);
+  // A custom resource has no Go type.
+  if (definition.conform === undefined && isObject(value)) checkObject(definition, value, []);
+}
+
 interface Walk {
   /** Field names, list indexes and map keys from the root to the current position. */
   readonly path: (string | number)[];
@@ -67,7 +91,8 @@ function conformObject(
     } else if (given !== null && given !== undefined) {
       const conformed = conformField(field, given, definition, walk);
       const mayDrop = conformed !== undefined && isOmitted(field, conformed);
-      const isDropped = mayDrop && !walk.keepsZeros && !definition.required.has(key) && !isOwnersReset(walk);
+      const isDropped =
+        mayDrop && !walk.keepsZeros && !definition.required.has(key) && !isKeptEmpty(definition, walk);
       if (conformed !== undefined && !isDropped) result[key] = conformed;
     }
     walk.path.pop();
@@ -78,15 +103,15 @@ function conformObject(
 function conformField(field: Field, value: unknown, parent: Definition, walk: Walk): unknown {
   switch (field.type) {
     case 'object':
-      if (!isObject(value)) throw wrongType(field, value, parent, walk);
+      if (!isObject(value)) throw wrongValue(field, value, parent, walk);
       return conformObject(definitionOf(field.ref ?? ''), value, walk);
     case 'object-or-any':
       return isObject(value) ? conformObject(definitionOf(field.ref ?? ''), value, walk) : value;
     case 'array':
-      if (!Array.isArray(value)) throw wrongType(field, value, parent, walk);
+      if (!Array.isArray(value)) throw wrongValue(field, value, parent, walk);
       return value.map((item, index) => conformElement(field, item, index, parent, walk));
     case 'map': {
-      if (!isObject(value)) throw wrongType(field, value, parent, walk);
+      if (!isObject(value)) throw wrongValue(field, value, parent, walk);
       const entries = Object.entries(value)
         .filter(([key]) => key !== '__proto__')
         .map(([key, item]) => [key, conformElement(field, item, key, parent, walk)]);
@@ -95,7 +120,7 @@ function conformField(field: Field, value: unknown, parent: Definition, walk: Wa
     default: {
       if (typeof value === 'bigint' && field.type === 'int64') throw inexactError(value, dotted(walk.path));
       const converted = convertScalar(field.type, value);
-      if (converted === WRONG_TYPE) throw wrongType(field, value, parent, walk);
+      if (converted === WRONG_TYPE) throw wrongValue(field, value, parent, walk);
       return converted;
     }
   }
@@ -123,8 +148,12 @@ function emptyOf(field: Field): unknown {
   return field.type === 'array' ? [] : zeroOf(field.type);
 }
 
-/** An empty `metadata.managedFields` is kept, because it asks the server to clear the field managers. */
-function isOwnersReset({ path }: Walk): boolean {
+/**
+ * An empty `metadata.managedFields` is kept, because it asks the server to clear the field managers. A schema's
+ * empty `dependencies` is kept for validation to reject.
+ */
+function isKeptEmpty({ name }: Definition, { path }: Walk): boolean {
+  if (name === 'JSONSchemaProps') return path.at(-1) === 'dependencies';
   return path.length === 2 && path[1] === 'managedFields';
 }
 
@@ -136,10 +165,13 @@ export function isOmitted(field: Field, value: unknown): boolean {
   return value === '' || value === 0 || value === false;
 }
 
-function wrongType(field: Field, value: unknown, parent: Definition, walk: Walk): DecodeError {
+function wrongValue(field: Field, value: unknown, parent: Definition, { path }: Walk): DecodeError {
   const isNumberOfWrongKind = jsonKindOf(value) === 'number' && /^int\d/.test(field.type);
-  const found = isNumberOfWrongKind ? `number ${String(value)}` : jsonKindOf(value);
-  const where = `${goStructOf(parent)}.${walk.path.filter((p) => typeof p === 'string').join('.')}`;
+  return wrongType(field, isNumberOfWrongKind ? `number ${String(value)}` : jsonKindOf(value), parent, path);
+}
+
+function wrongType(field: Field, found: string, parent: Definition, path: Walk['path']): DecodeError {
+  const where = `${goStructOf(parent)}.${path.filter((p) => typeof p === 'string').join('.')}`;
   return new DecodeError(
     `json: cannot unmarshal ${found} into Go struct field ${where} of type ${goTypeOf(field)}`,
   );

@@ -1,6 +1,7 @@
 export { complete } from './complete.ts';
-export { conform } from './conform.ts';
+export { checkIntegerLiterals, conform } from './conform.ts';
 export { DecodeError } from './decode-error.ts';
+export { isCalendarTime } from './scalars.ts';
 export {
   addDefinition,
   type Conformed,

@@ -38,7 +38,7 @@ export function convertScalar(type: ScalarType, value: unknown): unknown {
 
 /** Returns the zero value that Go's decoder assigns when a field of this type is null. */
 export function zeroOf(type: ScalarType): unknown {
-  if (type === 'string') return '';
+  if (type === 'string' || type === 'bytes') return '';
   if (type === 'boolean') return false;
   if (type === 'quantity') return '0';
   return type === 'int32' || type === 'int64' || type === 'double' || type === 'int-or-string'
@@ -52,7 +52,7 @@ function isIntegerWithin(value: unknown, min: number, max: number): boolean {
 
 function quantity(value: string | number): string {
   try {
-    return canonicalQuantity(value);
+    return canonicalQuantity(typeof value === 'string' ? value.replaceAll(/^ +| +$/g, '') : value);
   } catch (error) {
     if (error instanceof QuantityError) throw new DecodeError(error.message);
     throw error;
@@ -75,20 +75,30 @@ const RFC3339 = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d
 const CANONICAL_TIME =
   /^[12]\d{3}-(?!02-(29|3)|(0[469]|11)-31)(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])T([01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/;
 
-/** Converts an RFC 3339 time to UTC, truncated to this number of decimals. */
+const ZERO_TIME = '0001-01-01T00:00:00';
+
+/**
+ * Converts an RFC 3339 time to UTC, with this number of decimals. As in Go, a time with microseconds must have
+ * exactly six, and any other time may have decimals, which are cut off.
+ */
 function rfc3339(text: string, digits: number): string | undefined {
   if (digits === 0 && CANONICAL_TIME.test(text)) return text;
-  if (text === '' || text === '0001-01-01T00:00:00Z') return undefined;
   const [, seconds = '', fraction = '', zone = ''] = RFC3339.exec(text) ?? [];
-  const instant = seconds === '' ? Number.NaN : Date.parse(`${seconds}${zone}`);
-  if (Number.isNaN(instant)) {
+  const instant = Date.parse(`${seconds}${zone}`);
+  if (!isCalendarTime(seconds) || Number.isNaN(instant) || (digits > 0 && fraction.length !== digits)) {
     const layout = digits === 0 ? '2006-01-02T15:04:05Z07:00' : '2006-01-02T15:04:05.000000Z07:00';
     throw new DecodeError(`parsing time ${JSON.stringify(text)} as "${layout}": cannot parse it`);
   }
+
   const wholeSeconds = new Date(instant).toISOString().slice(0, 19);
-  return digits === 0
-    ? `${wholeSeconds}Z`
-    : `${wholeSeconds}.${fraction.slice(0, digits).padEnd(digits, '0')}Z`;
+  if (wholeSeconds === ZERO_TIME && Number(fraction) === 0) return undefined;
+  return digits === 0 ? `${wholeSeconds}Z` : `${wholeSeconds}.${fraction}Z`;
+}
+
+/** Reports whether a time such as `2020-01-31T23:59:59` exists. `Date.parse` would move February 30 into March. */
+export function isCalendarTime(text: string): boolean {
+  const instant = Date.parse(`${text}Z`);
+  return !Number.isNaN(instant) && new Date(instant).toISOString().slice(0, 19) === text;
 }
 
 /** API-1: copies free-form JSON without its `__proto__` keys, which a later merge could treat as the prototype. */

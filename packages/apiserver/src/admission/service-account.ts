@@ -1,7 +1,9 @@
 import { type Container, isMirrorPod, type Pod, ServiceAccount, type Volume } from '@kubelab/api';
 import { type Clock, type Random, randomSuffix } from '@kubelab/component-base';
+import { secretsOf } from '../authz/node.ts';
 import { type AdmissionPlugin, type Attributes, isCoreObject, refused } from '../contracts/admission.ts';
 import type { Lookup } from '../objects/lookup.ts';
+import { unlistedSecret } from './mountable-secrets.ts';
 
 const DEFAULT_NAME = 'default';
 export const TOKEN_MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -26,16 +28,20 @@ export function serviceAccountAdmission(deps: {
         return;
       }
       pod.spec.serviceAccountName ||= DEFAULT_NAME;
-      const account = await accountOf(deps, attributes.namespace, pod.spec.serviceAccountName);
-      if (account === undefined) {
-        const name = `${attributes.namespace}/${pod.spec.serviceAccountName}`;
-        const why = `error looking up service account ${name}: serviceaccount "${pod.spec.serviceAccountName}" not found`;
-        throw refused(attributes, why);
-      }
+      const account = await accountOf(deps, attributes, pod);
       if (wantsToken(pod, account)) mountToken(pod, deps.random);
       if ((pod.spec.imagePullSecrets ?? []).length === 0 && (account.imagePullSecrets ?? []).length > 0) {
         pod.spec.imagePullSecrets = structuredClone(account.imagePullSecrets);
       }
+    },
+    // This runs after the webhooks, which may add Secrets to the pod or change its account.
+    async validate(attributes) {
+      const isDebugged = attributes.subresource === 'ephemeralcontainers';
+      const isNew = isCoreObject(attributes, 'pods') && attributes.operation === 'CREATE';
+      const pod = attributes.object as Pod;
+      if (!(isDebugged || isNew) || !pod.spec.serviceAccountName) return;
+      const why = unlistedSecret(pod, await accountOf(deps, attributes, pod), isDebugged);
+      if (why !== undefined) throw refused(attributes, why);
     },
   };
 }
@@ -45,22 +51,29 @@ function refuseMirrorPod(attributes: Attributes, pod: Pod): void {
   if (pod.spec.serviceAccountName) {
     throw refused(attributes, 'a mirror pod may not reference service accounts');
   }
-  const hasToken = (pod.spec.volumes ?? []).some(
-    (volume) =>
-      volume.secret || (volume.projected?.sources ?? []).some((source) => source.serviceAccountToken),
+  const hasToken = (pod.spec.volumes ?? []).some(({ projected }) =>
+    projected?.sources?.some((source) => source.serviceAccountToken),
   );
-  if (hasToken) throw refused(attributes, 'a mirror pod may not reference secrets');
+  if (hasToken || secretsOf(pod).size > 0)
+    throw refused(attributes, 'a mirror pod may not reference secrets');
 }
 
 async function accountOf(
   { lookup, clock }: { lookup: Lookup; clock: Clock },
-  namespace: string,
-  name: string,
-): Promise<ServiceAccount | undefined> {
+  attributes: Attributes,
+  pod: Pod,
+): Promise<ServiceAccount> {
+  const name = pod.spec.serviceAccountName;
+  const key = `${attributes.namespace}/${name}`;
   const attempts = name === DEFAULT_NAME ? DEFAULT_ACCOUNT_ATTEMPTS : 1;
   for (let attempt = 1; ; attempt++) {
-    const found = await lookup.fresh(ServiceAccount, `${namespace}/${name}`);
-    if (found !== undefined || attempt >= attempts) return found;
+    const found = await lookup.fresh(ServiceAccount, key);
+    if (found !== undefined) return found;
+    if (attempt >= attempts)
+      throw refused(
+        attributes,
+        `error looking up service account ${key}: serviceaccount "${name}" not found`,
+      );
     await clock.sleep(DEFAULT_ACCOUNT_PAUSE_MS);
   }
 }

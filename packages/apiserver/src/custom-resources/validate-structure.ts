@@ -73,14 +73,16 @@ function* rootErrors(schema: Schema, path: string): Errors {
   if (metadata === undefined) return;
   const { type: _type, properties = {}, default: _default, ...rest } = metadata;
   const isPlain = Object.keys(properties).every((name) => name === 'name' || name === 'generateName');
-  if (!isPlain || Object.values(rest).some((value) => value !== '' && value !== false)) {
+  const isEmpty = ([name, value]: [string, unknown]) =>
+    value === '' || (value === false && name !== 'additionalProperties');
+  if (!isPlain || !Object.entries(rest).every(isEmpty)) {
     const detail =
       'must not specify anything other than name and generateName, but metadata is implicitly specified';
     yield forbidden(`${path}.properties[metadata]`, detail);
   }
 }
 
-function* defaultErrors(schema: Schema, { path, noDefaults, metaPath }: SchemaPlace): Errors {
+function* defaultErrors(schema: Schema, { path, level, noDefaults, metaPath }: SchemaPlace): Errors {
   const { default: value } = schema;
   if (value === undefined) return;
   const at = `${path}.default`;
@@ -89,7 +91,10 @@ function* defaultErrors(schema: Schema, { path, noDefaults, metaPath }: SchemaPl
     const found = fieldErrorsMessage([...objectErrors(surrounding(metaPath, value), '')]);
     if (found !== '[]') return yield invalid(at, value, `must result in valid metadata: ${found}`);
   } else {
-    const embedded = [...embeddedErrors(schema, value, '')];
+    // The root is a whole object, like an embedded one.
+    const embedded = [
+      ...embeddedErrors(level === 'root' ? { ...schema, [EMBEDDED]: true } : schema, value, ''),
+    ];
     if (embedded.length > 0) return yield* below(at, embedded);
     const { unknown } = shape({ type: 'object', properties: { value: schema } }, { value });
     // Unknown metadata fields are not reported as errors.
@@ -184,8 +189,8 @@ function* keywordErrors(schema: Schema, path: string): Errors {
   if (schema.type === 'null')
     yield forbidden(`${path}.type`, 'type cannot be set to null, use nullable as an alternative');
   for (const name of UNSUPPORTED)
-    if (schema[name] !== undefined && schema[name] !== '')
-      yield forbidden(`${path}.${name}`, `${name} is not supported`);
+    if (schema[name] !== undefined) yield forbidden(`${path}.${name}`, `${name} is not supported`);
+  if (schema[PRESERVE] === false) yield invalid(`${path}.${PRESERVE}`, false, 'must be true or undefined');
   if (schema.uniqueItems === true) {
     yield forbidden(
       `${path}.uniqueItems`,
@@ -223,7 +228,6 @@ const EMPTY_TYPE = {
 function* typeErrors(schema: Schema, path: string, level: SchemaPlace['level']): Errors {
   const type = schema.type ?? '';
   const [keeps, embeds, mixes] = [preservesUnknown(schema), isEmbedded(schema), isIntOrString(schema)];
-  if (schema[PRESERVE] === false) yield invalid(`${path}.${PRESERVE}`, false, 'must be true or undefined');
   const notBoth = 'must be false if x-kubernetes-int-or-string is true';
   if (mixes && keeps) yield invalid(`${path}.${PRESERVE}`, true, notBoth);
   if (mixes && embeds) yield invalid(`${path}.${EMBEDDED}`, true, notBoth);

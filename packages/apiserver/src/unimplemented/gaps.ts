@@ -4,7 +4,6 @@
  *
  * `scripts/api-fields.test.ts` checks that each field outside this table is mapped to the component that implements it.
  */
-import type { KubeObject } from '@kubelab/api';
 import type { Feature } from '@kubelab/component-base/feature-gates';
 
 export interface Gap {
@@ -202,18 +201,6 @@ export const GAPS: readonly Gap[] = [
       matches: (_, { controller }) => controller === 'kubelab.io/ingress',
     },
     instead: 'the parameters are not read',
-  },
-  {
-    types: ['ServiceAccount'],
-    fields: ['secrets'],
-    when: {
-      text: 'with the annotation kubernetes.io/enforce-mountable-secrets',
-      matches: (_, account) =>
-        (account as unknown as KubeObject).metadata.annotations?.[
-          'kubernetes.io/enforce-mountable-secrets'
-        ] === 'true',
-    },
-    instead: 'pods may also use Secrets that are not listed',
   },
   {
     types: ['LeaseSpec'],

@@ -2,7 +2,7 @@
 import { forbidden, invalid, notSupported, ratcheted, required } from '../../field-errors.ts';
 import type { PodSpec, ResourceRequirements } from '../../generated/types.ts';
 import { ownValue } from '../../helpers/own-value.ts';
-import { podRequests, quantityOf, resourceAmounts } from '../../helpers/pod-resources.ts';
+import { podLimits, podRequests, quantityOf, resourceAmounts } from '../../helpers/pod-resources.ts';
 import { qualifiedNameErrors } from '../../names.ts';
 import { bytesOf, compareQuantities, formatQuantity, isQuantity, parseQuantity } from '../../quantity.ts';
 import { because, type Errors } from './checks.ts';
@@ -177,14 +177,24 @@ export function* validatePodRequirements(spec: PodSpec, path: string): Errors {
     yield notSupported(at, name, ['cpu', 'hugepages-', 'memory']);
   });
   if (hasBadAmounts(spec)) return;
-  const asked = podRequests({ spec: { ...spec, resources: undefined, overhead: undefined } });
-  const own = resourceAmounts(resources.requests);
-  for (const [name, amount] of Object.entries(asked)) {
-    const whole = ownValue(own, name);
-    if (whole === undefined || amount <= whole) continue;
-    const why = `must be greater than or equal to aggregate container requests of ${quantityOf(name, amount)}`;
-    yield invalid(`${path}.requests[${name}]`, String(ownValue(resources.requests, name) ?? 0), why);
-  }
+  const containers = { spec: { ...spec, resources: undefined, overhead: undefined } };
+  const atLeast = function* (side: 'requests' | 'limits', sums: readonly [string, number][]): Errors {
+    const own = resourceAmounts(resources[side]);
+    for (const [name, amount] of sums) {
+      const whole = ownValue(own, name);
+      if (whole === undefined || amount <= whole) continue;
+      const why = `must be greater than or equal to aggregate container ${side} of ${quantityOf(name, amount)}`;
+      yield invalid(`${path}.${side}[${name}]`, String(ownValue(resources[side], name) ?? 0), why);
+    }
+  };
+  yield* atLeast('requests', Object.entries(podRequests(containers)));
+  // Huge pages cannot be overcommitted.
+  yield* ratcheted(
+    atLeast(
+      'limits',
+      Object.entries(podLimits(containers)).filter(([name]) => isPageSize(name)),
+    ),
+  );
   for (const [index, container] of (spec.containers ?? []).entries()) {
     for (const [name, limit] of Object.entries(container.resources?.limits ?? {})) {
       const most = ownValue(resources.limits, name);

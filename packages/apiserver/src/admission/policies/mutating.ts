@@ -1,10 +1,20 @@
 import {
+  errors,
+  isStatus,
   type KubeObject,
   MutatingAdmissionPolicy,
   MutatingAdmissionPolicyBinding,
   semanticEqual,
 } from '@kubelab/api';
-import { applyServerSide, atomicPaths, conformObject, isFailedTest, jsonPatch } from '@kubelab/api/server';
+import {
+  applyServerSide,
+  atomicPaths,
+  conform,
+  conformObject,
+  definitionNameFor,
+  isFailedTest,
+  jsonPatch,
+} from '@kubelab/api/server';
 import { COST_PER_OBJECT_MAX, toJson } from '@kubelab/cel';
 import { errorMessage } from '@kubelab/component-base';
 import { type AdmissionPlugin, type Attributes, refused } from '../../contracts/admission.ts';
@@ -101,6 +111,8 @@ async function mutate(
       metrics.policy('mutating', who, {});
     } catch (error) {
       metrics.policy('mutating', who, { problem: errorMessage(error) });
+      // The failure policy does not cover a result that cannot be decoded.
+      if (isStatus(error, 'InternalError')) throw error;
       fail(error);
     }
   }
@@ -113,13 +125,24 @@ async function mutate(
  * of raising an error.
  */
 function patchedBy(_view: Attributes, object: KubeObject, patch: unknown): KubeObject {
+  let patched: KubeObject;
   try {
-    return jsonPatch(object, patch);
+    patched = jsonPatch(object, patch);
   } catch (error) {
     const { cause = error } = error as Error;
     if (isFailedTest(cause)) return object;
     throw new Error(`JSON Patch: ${errorMessage(cause)}`, { cause: error });
   }
+
+  // A built-in kind is decoded strictly. The unknown fields of a custom resource are pruned later.
+  const definition = definitionNameFor(object.apiVersion ?? '', object.kind ?? '');
+  try {
+    const { unknown = [] } = definition === undefined ? {} : conform(definition, patched);
+    if (unknown.length > 0) throw new Error(`strict decoding error: ${unknown.join(', ')}`);
+  } catch (error) {
+    throw errors.internalError(error);
+  }
+  return patched;
 }
 
 /** Merges an apply configuration into the object as server-side apply does: map lists are merged by key, and set lists by value. */

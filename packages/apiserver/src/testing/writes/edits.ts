@@ -1,6 +1,7 @@
 /** Generates random changes to an object from its schema in an OpenAPI v2 document. */
 import { isObject } from '@kubelab/api/server';
 import type { Random } from '@kubelab/component-base';
+import { MALFORMED } from './malformed-values.ts';
 import {
   FREE_VALUES,
   OPAQUE_VALUES,
@@ -25,7 +26,7 @@ export interface Schema {
 }
 
 export type Json = Record<string, unknown>;
-type Path = readonly (string | number)[];
+export type Path = readonly (string | number)[];
 
 /** Sets the value at a path, or removes it if `value` is undefined. */
 export interface Edit {
@@ -84,6 +85,8 @@ export class Editor {
 
   #value(reference: Schema, path: Path): unknown {
     const random = this.#random;
+    const malformed = MALFORMED[scalarTypeOf(reference) ?? ''];
+    if (malformed !== undefined && this.#chance(0.02)) return JSON.parse(pick(random, malformed));
     const opaque =
       OPAQUE_VALUES[reference['x-kubernetes-int-or-string'] ? 'IntOrString' : typeNameOf(reference)];
     if (opaque !== undefined) return pick(random, opaque);
@@ -150,6 +153,11 @@ export class Editor {
 
 function typeNameOf({ $ref = '' }: Schema): string {
   return $ref.slice($ref.lastIndexOf('.') + 1);
+}
+
+/** Returns the key of a scalar field in `MALFORMED`. */
+export function scalarTypeOf(schema: Schema): string | undefined {
+  return [typeNameOf(schema), schema.format, schema.type].find((name = '') => Object.hasOwn(MALFORMED, name));
 }
 
 function fieldsOf(properties: Readonly<Record<string, Schema>>, path: Path): string[] {
