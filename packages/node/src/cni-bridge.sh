@@ -129,6 +129,9 @@ route add $4 via $3 dev $CNI_IFNAME"
     nsenter "-n$CNI_NETNS" "$ip" -batch - <<END || { release; fail "the pod's interface cannot be set up"; }
 $steps
 END
+    # A redirect would let the pod bypass the node. For IPv4, the node sends none.
+    [ -z "$prefix6" ] || nsenter "-n$CNI_NETNS" sh -c "echo 0 >/proc/sys/net/ipv6/conf/$CNI_IFNAME/accept_redirects" ||
+      { release; fail "cannot turn off IPv6 redirects"; }
     # Chained plugins, such as bandwidth, look for the node's end of the veth pair in the result.
     printf '{"cniVersion":"%s","interfaces":[{"name":"%s","sandbox":"%s"},{"name":"%s"},{"name":"%s"}],' \
       "$cniVersion" "$CNI_IFNAME" "$CNI_NETNS" "$host_end" "$bridge"

@@ -54,8 +54,10 @@ test("a pod gets an address and a route of each family, and its node's MTU", { s
 });
 
 test('a pod sends packets for the other pods of its node to the gateway', { skip }, () => {
-  const script = 'add a >/run/a; ip -n a route get 10.244.3.3; ip -n a route get fd00:3::3';
-  assert.match(onNode('10.244.3.0/24,fd00:3::/64', script), /via 10\.244\.3\.1 [^]*via fd00:3::1 /);
+  const script = `
+    add a >/run/a; ip -n a route get 10.244.3.3; ip -n a route get fd00:3::3
+    nsenter -n/run/netns/a cat /proc/sys/net/ipv6/conf/eth0/accept_redirects`;
+  assert.match(onNode('10.244.3.0/24,fd00:3::/64', script), /via 10\.244\.3\.1 [^]*via fd00:3::1 .*\n0\n$/);
 });
 
 test('pods that start concurrently get different addresses, and a released address is reused', {

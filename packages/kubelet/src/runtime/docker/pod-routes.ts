@@ -19,9 +19,9 @@ export async function routeThroughNode({ State, NetworkSettings }: ContainerInsp
   );
   if (steps.length === 0) return;
 
-  await runCommand(
-    'nsenter',
-    [`--net=/proc/${State.Pid}/ns/net`, 'ip', '-batch', '-'],
-    `${steps.join('\n')}\n`,
-  );
+  const inSandbox = `--net=/proc/${State.Pid}/ns/net`;
+  await runCommand('nsenter', [inSandbox, 'ip', '-batch', '-'], `${steps.join('\n')}\n`);
+  // A redirect would let the pod bypass the node. For IPv4, the node sends none.
+  if (links.some(({ subnet }) => subnet?.family === 'IPv6'))
+    await runCommand('nsenter', [inSandbox, 'tee', '/proc/sys/net/ipv6/conf/eth0/accept_redirects'], '0');
 }
