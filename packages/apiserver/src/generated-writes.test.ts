@@ -26,7 +26,7 @@ test('generated writes to every kind never get a server error', async (t) => {
   const { server, description } = await start(t);
   const accepted = new Set();
   for (let index = 0; index < repetitions(4) * description.subjects.length; index++) {
-    const sequence = new Sequence(description, 1, index);
+    const sequence = new Sequence(description, 2, index);
     for await (const [result] of sequence.run([server])) {
       const { code, request, body } = result ?? assert.fail();
       // Kubernetes rejects an apply with duplicate list keys with 500, and kubelab gives the same answer.
