@@ -63,7 +63,10 @@ export function cgroups(facts: Facts, driver: DriverCapabilities): Verdict | und
 export function netfilter(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
   const gaps = gapsOf(facts, driver, 'nftables', 'iptables');
   if (gaps.length === 0)
-    return warning(gapsOf(facts, driver, 'forwarding'), 'set net.ipv4.ip_forward=1 when you create the sandbox');
+    return warning(
+      gapsOf(facts, driver, 'forwarding'),
+      'set net.ipv4.ip_forward=1 when you create the sandbox',
+    );
   const mode = gaps.length > 1 ? 'a proxy in user space' : 'iptables';
   return warning(
     gaps,

@@ -12,9 +12,13 @@ function onHost(prepare: string): string {
     console.log((await forwardingGaps()).map(({ feature }) => feature).join());
     await enableForwarding();`;
   const script = `f=/proc/sys/net/ipv4/ip_forward; echo 0 >$f; ${prepare}; "$0" --input-type=module -e "$1"; cat $f`;
-  const { stdout, stderr } = spawnSync('unshare', [...ALONE, 'sh', '-ec', script, process.execPath, program], {
-    encoding: 'utf8',
-  });
+  const { stdout, stderr } = spawnSync(
+    'unshare',
+    [...ALONE, 'sh', '-ec', script, process.execPath, program],
+    {
+      encoding: 'utf8',
+    },
+  );
   return stdout + stderr;
 }
 

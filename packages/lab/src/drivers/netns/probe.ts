@@ -90,7 +90,10 @@ export async function tryNode(): Promise<NetnsProbe> {
       (await mappedIds()) < ALL_IDS
         ? [{ feature: 'root', why: 'running in a user namespace, not as root on the host' }]
         : [];
-    return { ok: true, gaps: [...controllers.map(controllerGap), ...found, ...(await forwardingGaps()), ...userNamespace] };
+    return {
+      ok: true,
+      gaps: [...controllers.map(controllerGap), ...found, ...(await forwardingGaps()), ...userNamespace],
+    };
   } catch (error) {
     return { ok: false, why: errorMessage(error), isRestricted: isRestriction((error as Error).cause) };
   }
