@@ -528,6 +528,7 @@ spec:
     );
     const podUids = (await allReady(6)).map(({ metadata }) => metadata.uid);
     const checkGracefulStop = await watchGracefulStop(lab);
+    await lab.ok(['shell', 'node-2', '--', 'sed', '-i', '$a 10.0.0.9 k8s-cp', '/etc/hosts']);
     await lab.ok(['stop'], { timeoutMs: 120_000 });
     assert.ok((await lab.status()).members.every(({ state }) => state === 'down'));
     await delay(5000);
@@ -536,6 +537,12 @@ spec:
     const after = await allReady(6, 90_000);
     seconds(t, 'whole lab back', startMs);
     await checkGracefulStop();
+    assert.match(
+      await lab.ok(['shell', 'node-2', '--', 'cat', '/etc/hosts']),
+      /minikube[^]*^10.0.0.9 k8s-cp$/m,
+    );
+    // An unedited file is not stored with the node, so it follows the host's.
+    assert.ok(!existsSync(join(lab.folder, 'data/node-1/etc/hosts')));
     assert.deepEqual(
       new Set(
         (await lab.json<{ items: Pod[] }>(['get', 'deployments'])).items.map(({ metadata }) => metadata.uid),

@@ -90,7 +90,7 @@ must ln -s ../run ../run/lock base/var
 (cd /etc && find $etc_files \( -path ./kubernetes -o ! -type l ! -perm -o=r \) -prune -o -print0 2>/dev/null |
   tar -cf - --null --no-recursion -T - 2>/dev/null) | tar -xpf - --no-same-owner -C base-etc || must false "copying files of /etc"
 must cd base-etc
-must rm -f passwd group shadow sudoers resolv.conf hostname mtab
+must rm -f passwd group shadow sudoers resolv.conf hosts hostname mtab
 # Copy only the system accounts, without password hashes or group members.
 awk -F: -v OFS=: '$3 < 1000 || $3 == 65534 { $2 = "x"; print }' /etc/passwd >passwd
 awk -F: -v OFS=: '$3 < 1000 || $3 == 65534 { print $1, "x", $3, "" }' /etc/group >group
@@ -98,6 +98,8 @@ awk -F: -v OFS=: '$3 < 1000 || $3 == 65534 { print $1, "x", $3, "" }' /etc/group
 [ -n "${KUBELAB_FOR_LESSONS:-}" ] ||
   (umask 337 && sed 's/:.*/:*:::::::/' passwd >shadow && echo 'root ALL=(ALL:ALL) ALL' >sudoers)
 printf '%s\n' "${servers:-}" >resolv.conf
+# The node follows the host's file from one start to the next, until the user edits its own. See hosts-file.ts.
+{ printf %s "${host_entry:-}"; cat /etc/hosts 2>/dev/null; } >hosts
 echo "$name" >hostname
 ln -s ../proc/self/mounts mtab
 must cd ..

@@ -18,7 +18,10 @@ servers=$(cat "$names" 2>/dev/null)
 if [ -n "${KUBELAB_NAME_SERVER:-}" ]; then
   servers=$(echo "nameserver $KUBELAB_NAME_SERVER"; echo "$servers" | grep -E '^(search|domain|options)[[:space:]]')
 fi
-unset KUBELAB_NAME_SERVER
+gateway=$(ip -4 route show default | awk '$2 == "via" { print $3; exit }')
+host_entry=${gateway:+$gateway	$KUBELAB_HOST_NAMES
+}
+unset KUBELAB_NAME_SERVER KUBELAB_HOST_NAMES
 
 . "$(dirname "$0")/own-files.sh"
 

@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url';
+import { HOST_NAMES } from '@kubelab/component-base/host-address';
 import { controlPlaneNodes } from '../../core/control-plane-pods.ts';
 import { memberCommand } from '../../core/member-command.ts';
 import { hostPathOf } from '../../core/mounts.ts';
@@ -54,6 +55,7 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
     env: {
       ...(hasOwnCgroups && { KUBELAB_OWN_CGROUPS: 'yes' }),
       KUBELAB_FOR_LESSONS: isLessonLab(plan) ? 'yes' : '',
+      KUBELAB_HOST_NAMES: HOST_NAMES.join(' '),
       KUBELAB_MOUNTS: (node.node?.mounts ?? []).map((mount) => hostPathOf(mount, folder.path)).join('\n'),
       KUBELAB_BUNDLES:
         entry.args.flatMap((word) => /^\/.*\/\.cache\/members(?=\/)/.exec(word) ?? [])[0] ?? '',
