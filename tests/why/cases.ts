@@ -831,6 +831,23 @@ export const CLUSTER_CASES: Record<string, Case> = {
       'k taint node node-2 repair-',
     ],
   },
+  'blocked-leases': {
+    given: [
+      object('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'all', {
+        webhooks: [
+          {
+            name: 'all.example.com',
+            admissionReviewVersions: ['v1'],
+            sideEffects: 'None',
+            clientConfig: { service: { namespace: 'default', name: 'absent' } },
+            rules: [{ operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*'] }],
+          },
+        ],
+      }),
+    ],
+    ask: 'node/node-1',
+    answer: /cannot renew their Leases, because webhook all.example.com/,
+  },
   'no-scheduler': {
     given: ['kubelab kill scheduler-1', pod()],
     ask: 'pod/x',
@@ -846,6 +863,31 @@ export const CLUSTER_CASES: Record<string, Case> = {
     ],
     ask: 'node/node-2',
     answer: /Node node-2 is not ready because its kubelet is not reporting/,
+  },
+  'volume-lost': {
+    given: [
+      'kubelab start node-2',
+      ['node/node-2', HEALTHY],
+      'k cordon node-1',
+      workload('StatefulSet', podSpec(), {
+        volumeClaimTemplates: [
+          { metadata: { name: 'd' }, spec: claimSpec({ storageClassName: 'standard' }) },
+        ],
+      }),
+      ['sts/x', HEALTHY],
+      'k uncordon node-1',
+      'kubelab kill node-2',
+    ],
+    ask: 'node/node-2',
+    answer: /gone for good[^]*the data of claim volume-lost\/d-x-0 is lost/,
+    fix: [
+      'k taint node node-2 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
+      ['pod/x-0', /is waiting for a volume[^]*delete the claim and then its pod/],
+      'k delete pvc d-x-0',
+      'k delete pod x-0',
+      ['sts/x', HEALTHY],
+    ],
+    after: /^problem: (?![^]*gone for good)/,
   },
   'no-controller': {
     given: ['kubelab kill controller-manager-1', deployment],

@@ -82,6 +82,7 @@ test('a plugin that throws for one pod fails only that pod, which is tried again
   await rest();
   assert.deepEqual(bindings(), ['good>node-1']);
   assert.equal(scheduled('bad')?.reason, 'SchedulerError');
+  assert.equal(scheduled('bad')?.message, 'running "Broken" filter plugin: broken plugin');
   assert.equal(takeInternalErrors(/broken plugin/).length, 1);
   isBroken = false;
   await clock.advance(1000);

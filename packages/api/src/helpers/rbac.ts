@@ -1,5 +1,6 @@
-/** How RBAC matches rules and subjects. The authorizer and `kubelab why` share this code. */
-import type { PolicyRule, Subject } from '../generated/types.ts';
+/** How RBAC and admission match rules and subjects. The API server and `kubelab why` share this code. */
+import type { NamedRuleWithOperations, PolicyRule, Subject } from '../generated/types.ts';
+import type { DeepReadonly } from './deep-readonly.ts';
 
 /** The parts of a request that RBAC looks at. Those that do not apply are empty. */
 export interface RequestAttributes {
@@ -73,4 +74,43 @@ export function subjectKeys(subject: Subject, namespace: string): string[] {
     default:
       return [];
   }
+}
+
+interface Write {
+  readonly resource: { readonly group: string; readonly version: string; readonly resource: string };
+  readonly subresource: string;
+  readonly operation: string;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** Whether a rule of a webhook or an admission policy selects a write. */
+export function admissionRuleMatches(
+  rule: DeepReadonly<NamedRuleWithOperations>,
+  attributes: Write,
+): boolean {
+  const { resource, subresource, operation, name } = attributes;
+  const names = rule.resourceNames ?? [];
+  return (
+    hasOrAll(rule.operations, operation) &&
+    hasOrAll(rule.apiGroups, resource.group) &&
+    hasOrAll(rule.apiVersions, resource.version) &&
+    (rule.resources ?? []).some((pattern) => patternMatches(pattern, resource.resource, subresource)) &&
+    scopeMatches(rule.scope, attributes) &&
+    (names.length === 0 || names.includes(name))
+  );
+}
+
+/**
+ * Matches a resource against a rule pattern such as `pods`, `pods/status`, `pods/*`, `*`/scale, `*` (everything except subresources) or
+ * `*`/`*` (everything).
+ */
+function patternMatches(pattern: string, resource: string, subresource: string): boolean {
+  const [wanted = '', sub = ''] = pattern.split('/', 2);
+  return (wanted === '*' || wanted === resource) && (sub === '*' || sub === subresource);
+}
+
+function scopeMatches(scope: string | undefined, { namespace, resource }: Write): boolean {
+  const isNamespaced = namespace !== '' && !(resource.group === '' && resource.resource === 'namespaces');
+  return scope === undefined || scope === '*' || (scope === 'Namespaced') === isNamespaced;
 }

@@ -29,3 +29,6 @@ export function untolerated(
       !(tolerations ?? []).some((toleration) => tolerates(toleration, taint)),
   );
 }
+
+/** The taint with which an administrator promises that a node is powered off. */
+export const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';

@@ -8,7 +8,7 @@ import {
   Namespace,
 } from '@kubelab/api';
 import { isEmptySelector, type ServedResource } from '@kubelab/api/server';
-import { hasOrAll } from '@kubelab/api/rbac';
+import { admissionRuleMatches } from '@kubelab/api/rbac';
 import { type Attributes, isCore } from '../contracts/admission.ts';
 import type { Lookup } from '../objects/lookup.ts';
 import { equivalentsOf } from './equivalents.ts';
@@ -70,42 +70,15 @@ export function matchRules(
   { rules, matchPolicy }: Pick<Matching, 'rules' | 'matchPolicy'>,
   kinds: MatchingDeps['kinds'],
 ): ServedResource | undefined {
-  if (rules.some((rule) => ruleMatches(rule, attributes))) return attributes.resource;
+  if (rules.some((rule) => admissionRuleMatches(rule, attributes))) return attributes.resource;
   if (matchPolicy === 'Exact' || rules.length === 0) return undefined;
   const others = equivalentsOf(attributes.resource, kinds());
   if (others.length === 0) return undefined;
   for (const rule of rules) {
-    const found = others.find((resource) => ruleMatches(rule, { ...attributes, resource }));
+    const found = others.find((resource) => admissionRuleMatches(rule, { ...attributes, resource }));
     if (found !== undefined) return found;
   }
   return undefined;
-}
-
-function ruleMatches(rule: Rule, attributes: Attributes): boolean {
-  const { resource, subresource, operation, name } = attributes;
-  const names = rule.resourceNames ?? [];
-  return (
-    hasOrAll(rule.operations, operation) &&
-    hasOrAll(rule.apiGroups, resource.group) &&
-    hasOrAll(rule.apiVersions, resource.version) &&
-    (rule.resources ?? []).some((pattern) => resourceMatches(pattern, resource.resource, subresource)) &&
-    scopeMatches(rule.scope, attributes) &&
-    (names.length === 0 || names.includes(name))
-  );
-}
-
-/**
- * Matches a resource against a rule pattern such as `pods`, `pods/status`, `pods/*`, `*`/scale, `*` (everything except subresources) or
- * `*`/`*` (everything).
- */
-function resourceMatches(pattern: string, resource: string, subresource: string): boolean {
-  const [wanted = '', sub = ''] = pattern.split('/', 2);
-  return (wanted === '*' || wanted === resource) && (sub === '*' || sub === subresource);
-}
-
-function scopeMatches(scope: string | undefined, attributes: Attributes): boolean {
-  const isNamespaced = attributes.namespace !== '' && !isCore(attributes, 'namespaces');
-  return scope === undefined || scope === '*' || (scope === 'Namespaced') === isNamespaced;
 }
 
 export function objectMatches({ object, old }: Attributes, selector: LabelSelector | undefined): boolean {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { Node, PersistentVolumeClaim, Pod, StorageClass } from '@kubelab/api';
-import { OUT_OF_SERVICE } from '../pod-gc/plan.ts';
+import { Node, OUT_OF_SERVICE, PersistentVolumeClaim, Pod, StorageClass } from '@kubelab/api';
 import { startHarness } from '../testing/harness.ts';
 import { persistentVolumeBinder } from './controller.ts';
 import { classes } from './provisioner.ts';

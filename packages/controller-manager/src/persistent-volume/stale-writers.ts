@@ -10,12 +10,12 @@ import {
   isTerminating,
   Node,
   objectKey,
+  OUT_OF_SERVICE,
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
 } from '@kubelab/api';
 import { type ControllerDeps, done, type Result } from '@kubelab/client';
-import { OUT_OF_SERVICE } from '../pod-gc/plan.ts';
 import type { Cached } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { type Enqueue, onLatest } from '../shared/watching.ts';

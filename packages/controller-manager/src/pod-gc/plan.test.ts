@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { collectablePods, OUT_OF_SERVICE } from './plan.ts';
+import { OUT_OF_SERVICE } from '@kubelab/api';
+import { collectablePods } from './plan.ts';
 
 const meta = (name: string) => ({ name, uid: name, resourceVersion: '1', creationTimestamp: '' });
 

@@ -1,8 +1,13 @@
-import { isMemberPod, isNodeReady, isPodTerminal, isTerminating, type Node } from '@kubelab/api';
+import {
+  isMemberPod,
+  isNodeReady,
+  isPodTerminal,
+  isTerminating,
+  type Node,
+  OUT_OF_SERVICE,
+} from '@kubelab/api';
 import { byCreation, type Cached } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
-
-export const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
 export interface GcView {
   readonly pods: readonly CachedPod[];

@@ -303,6 +303,19 @@ export const ADVICE_SCENES = {
   ],
   'label-namespace': [selective({ team: 'a' }), selective({ 'kubernetes.io/metadata.name': 'm' })],
   'lower-partition': unless(statefulSet(PARTITION), failingUpdate),
+  'out-of-service': unless(
+    scene(
+      'Pod/p',
+      make(
+        PODS,
+        'p',
+        { spec: { nodeName: 'up', containers: [] } },
+        { ...leaving(), deletionGracePeriodSeconds: 30 },
+      ),
+      node('up', {}, 'Unknown'),
+    ),
+    node('up', {}, 'False'),
+  ),
   'raise-maximum': unless(
     scene(
       'HorizontalPodAutoscaler/a',

@@ -19,7 +19,7 @@ import {
   ready,
   type Stored,
 } from './fake-cluster.ts';
-import { ingress, kind, one, policy, type Scene, scene, waiting } from './scene.ts';
+import { ingress, kind, one, pending, policy, type Scene, scene, waiting } from './scene.ts';
 
 const { CONFIG_MAPS, JOBS, NAMESPACES, PODS, SECRETS, SERVICES, SLICES, STATEFUL_SETS } = kinds;
 
@@ -129,6 +129,34 @@ const mounting = (subPath: string, source = {}, more = {}) =>
     make(CONFIG_MAPS, 'settings', { data: { 'a.conf': '' } }),
   );
 
+const lease = (name: string, namespace: string, seconds: number) =>
+  make(kinds.LEASES, name, { spec: { renewTime: ago(seconds), leaseDurationSeconds: 15 } }, { namespace });
+const leases = (scheduler: number, others = scheduler) => [
+  lease('kube-scheduler', 'kube-system', scheduler),
+  lease('kube-controller-manager', 'kube-system', others),
+  lease('up', 'kube-node-lease', others),
+];
+const catchAll = (more = {}) => {
+  const rules = [{ operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*'] }];
+  const clientConfig = { service: { namespace: 'n', name: 'hook' } };
+  const webhooks = [{ name: 'all.test', rules, clientConfig, ...more }];
+  return make(kinds.WEBHOOK_CONFIGURATIONS[1] as kinds.Kind, 'all', { webhooks });
+};
+const hostname = { key: 'kubernetes.io/hostname', operator: 'In', values: ['lost'] };
+const database = [
+  pending('db-0', "1 node(s) didn't match PersistentVolume's node affinity", {
+    volumes: [{ name: 'd', persistentVolumeClaim: { claimName: 'data' } }],
+  }),
+  make(kinds.CLAIMS, 'data', { spec: { volumeName: 'v' }, status: { phase: 'Bound' } }),
+  make(kinds.VOLUMES, 'v', {
+    spec: {
+      claimRef: { namespace: 'n', name: 'data' },
+      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [hostname] }] } },
+    },
+    status: { phase: 'Bound' },
+  }),
+];
+
 export const FAULT_SCENES: Record<string, Scene> = {
   'a working application': scene('front-0 --to http://a', front(), one('a')),
   'a crash': scene('Service/a', one('a', { status: CRASHED, pod: logs('panic: no config', 6) })),
@@ -219,6 +247,34 @@ export const FAULT_SCENES: Record<string, Scene> = {
     'Deployment/a',
     one('a', { status: { ready: false } }),
     node('up', {}, 'Unknown'),
+  ),
+  'a volume on a node that is down': scene(
+    'Pod/db-0',
+    database,
+    node('lost', {}, 'Unknown', { [hostname.key]: 'lost' }),
+  ),
+  'a volume on a node that was deleted': scene('Pod/db-0', database),
+  'a webhook that blocks all Leases': scene('Deployment/a', one('a'), leases(30), catchAll()),
+  'all Leases stop for another reason': scene(
+    'Node/up',
+    one('a'),
+    leases(30),
+    catchAll({ failurePolicy: 'Ignore' }),
+  ),
+  'one Lease that has expired': scene(
+    'Pod/p',
+    pending('p', '', { schedulerName: 'default-scheduler' }),
+    leases(30, 1),
+  ),
+  'a scheduler plugin that fails': scene(
+    'Pod/p',
+    pending('p', '', { schedulerName: 'default-scheduler' }),
+    make(kinds.PODS, 'p', {
+      status: conditions('PodScheduled', 'False', {
+        reason: 'SchedulerError',
+        message: 'running "Mine" score plugin: no name',
+      }),
+    }),
   ),
   'anti-affinity to another workload': avoiding('b'),
   'a webhook that denies pods': denied('admission webhook "w.test" denied the request'),

@@ -114,9 +114,13 @@ export function prepareFilters(
       prepared.unshift({ plugin: plugin.name, check });
     }
 
-    const check = plugin.filter(pod, cluster);
-    if (typeof check === 'function') prepared.push({ plugin: plugin.name, check });
-    else if (check !== undefined) return { plugin: plugin.name, ...check };
+    try {
+      const check = plugin.filter(pod, cluster);
+      if (typeof check === 'function') prepared.push({ plugin: plugin.name, check });
+      else if (check !== undefined) return { plugin: plugin.name, ...check };
+    } catch (error) {
+      throw named(error, plugin.name, 'filter');
+    }
   }
   return prepared;
 }
@@ -131,8 +135,12 @@ export function runFilters(
   removed?: readonly PodInfo[],
 ): Verdict | undefined {
   for (const { plugin, check } of filters) {
-    const rejection = check(node, removed);
-    if (rejection !== undefined) return { plugin, ...rejection };
+    try {
+      const rejection = check(node, removed);
+      if (rejection !== undefined) return { plugin, ...rejection };
+    } catch (error) {
+      throw named(error, plugin, 'filter');
+    }
   }
   return undefined;
 }
@@ -177,13 +185,23 @@ export function scoreByRule(
   if (nodes.length === 1) return [];
 
   return profile.scores.flatMap(({ plugin, weight }) => {
-    const scorer = plugin.score(pod, cluster, nodes);
-    if (scorer === undefined) return [];
+    try {
+      const scorer = plugin.score(pod, cluster, nodes);
+      if (scorer === undefined) return [];
 
-    const raw = nodes.map((node) => scorer.score(node));
-    const scores = scorer.normalize?.(raw) ?? raw;
-    return [{ plugin: plugin.name, scores: scores.map((score) => score * weight) }];
+      const raw = nodes.map((node) => scorer.score(node));
+      const scores = scorer.normalize?.(raw) ?? raw;
+      return [{ plugin: plugin.name, scores: scores.map((score) => score * weight) }];
+    } catch (error) {
+      throw named(error, plugin.name, 'score');
+    }
   });
+}
+
+/** Adds the plugin's name to an error that it has thrown. The error keeps its class and its stack. */
+function named(error: unknown, plugin: string, type: 'filter' | 'score'): unknown {
+  if (error instanceof Error) error.message = `running "${plugin}" ${type} plugin: ${error.message}`;
+  return error;
 }
 
 /** Returns each node's total score, in the order of the nodes. */

@@ -40,9 +40,9 @@ export function keyOf({ group, kind, namespace, name }: Subject): string {
 
 /** SCAN-1: merges the sightings of each cause. */
 function merge(sightings: readonly Sighting[]): ScanFinding[] {
-  // A node or component is down only once, whatever it causes.
+  // A node or component is down, and a webhook is broken, only once, whatever that causes.
   const causes = Map.groupBy(sightings, ({ subject, found }) =>
-    [keyOf(subject), subject.kind === 'Node' || subject.kind === 'Pod' ? '' : found.cause].join(),
+    [keyOf(subject), /^(Node|Pod|\w+WebhookConfiguration)$/.test(subject.kind) ? '' : found.cause].join(),
   );
   const findings = [...causes.values()].flatMap((same) => {
     const direct = same.filter(({ isDirect }) => isDirect);
@@ -52,8 +52,12 @@ function merge(sightings: readonly Sighting[]): ScanFinding[] {
     affected.delete(keyOf(best.subject));
     return { subject: best.subject, explanation: sanitized(best.found), affected: [...affected.values()] };
   });
-  const isShared = ({ subject }: ScanFinding) =>
-    subject.kind === 'Component' ? 2 : Number(subject.kind === 'Node' || subject.namespace === 'kube-system');
+  const isShared = ({ subject, affected }: ScanFinding) => {
+    if (affected.some(({ kind }) => kind === 'Lease')) return 3;
+    return subject.kind === 'Component'
+      ? 2
+      : Number(subject.kind === 'Node' || subject.namespace === 'kube-system');
+  };
   // A server comes before its clients.
   const suffering = new Set(findings.flatMap(({ affected }) => affected).map(keyOf));
   const isEffect = ({ subject }: ScanFinding) => Number(suffering.has(keyOf(subject)));

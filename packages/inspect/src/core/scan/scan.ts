@@ -161,9 +161,18 @@ async function components(look: Lookup): Promise<Sighting[]> {
     ),
     await look.optional(whyDown('scheduler', 'new pods stay Pending', look)),
   ];
-  return all.flatMap((found) =>
-    found?.culprit ? { level: 'problems', subject: found.culprit, found, affected: [], isDirect: true } : [],
-  );
+  return all.flatMap((found, index) => {
+    if (found?.culprit === undefined) return [];
+    const name = index === 0 ? 'kube-controller-manager' : 'kube-scheduler';
+    const affected = found.link === undefined ? [] : [{ ...kinds.LEASES, namespace: 'kube-system', name }];
+    return {
+      level: 'problems',
+      subject: found.culprit,
+      found: found.link?.inner ?? found,
+      affected,
+      isDirect: true,
+    };
+  });
 }
 
 function watchSightings(

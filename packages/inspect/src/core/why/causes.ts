@@ -78,6 +78,7 @@ export const CAUSES = {
   'ip-family': problem("The client has no address in the destination's IP family"),
   'kube-proxy': problem('kube-proxy fails its health check'),
   kubelet: problem("The kubelet's systemd unit is stopped or failing"),
+  lease: problem('No component can renew its Lease'),
   limit: note('An autoscaler is at its maximum'),
   'listen-address': problem('A program listens on another address than the request uses'),
   listener: problem('A listener is invalid, or does not accept a route'),
@@ -128,7 +129,7 @@ export const CAUSES = {
   runtime: problem("The container runtime's systemd unit is stopped or failing"),
   sandbox: problem("A pod's sandbox cannot be created"),
   schedule: problem("A CronJob's schedule is invalid"),
-  scheduler: problem('No scheduler acts on a pod'),
+  scheduler: problem('No scheduler acts on a pod, or the scheduler fails'),
   secret: problem('A Secret or one of its keys is missing'),
   selector: problem('A selector matches no pods, or those of another autoscaler', { noteFor: [BUDGET] }),
   service: problem('A backend Service is missing'),
@@ -152,7 +153,9 @@ export const CAUSES = {
   volume: problem('A volume cannot be attached or mounted'),
   warning: problem('An object has Warning events'),
   watch: problem("A component's watches keep failing"),
-  webhook: problem("A webhook or policy rejects the deletion of a namespace's objects"),
+  webhook: problem(
+    "A webhook or policy blocks the renewal of Leases, or the deletion of a namespace's objects",
+  ),
   workload: problem('A workload runs no pods', {
     noteFor: ['Service', 'HorizontalPodAutoscaler', BUDGET, 'PersistentVolumeClaim'],
   }),

@@ -30,6 +30,8 @@ const WARNINGS = {
   'label-namespace':
     'NetworkPolicies and other Gateways that select these labels then apply to the namespace too.',
   'lower-partition': 'This restarts the remaining pods, one at a time.',
+  'out-of-service':
+    'Do this only if the node is powered off. Otherwise, its pods keep running beside their replacements.',
   'raise-maximum': undefined,
   'recreate-binding': 'This deletes the binding first, and gives its subjects all permissions of that role.',
   'relax-budget': 'A drain can then stop one pod at a time.',

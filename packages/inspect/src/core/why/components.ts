@@ -3,8 +3,9 @@ import type { Lease, Pod } from '@kubelab/api';
 import { builtInContainer, isMemberPod, isPodReady } from '@kubelab/api/pods';
 import { errorMessage } from '@kubelab/component-base/errors';
 import { advise, change, type Steps } from './changes.ts';
-import { because, type Explanation } from './facts.ts';
+import { because, type Explanation, through } from './facts.ts';
 import { LEASES, PODS } from './kinds.ts';
+import { hasExpired, whyNotRenewed } from './leases.ts';
 import { type Lookup, subjectOf } from './rules.ts';
 
 /**
@@ -21,16 +22,24 @@ export async function whyDown(
   const pods = (await system.list<Pod>(PODS, { labelSelector: `component=${name}` })).filter(isMemberPod);
   const [first] = pods;
   const isStopped = first !== undefined && !pods.some(isPodReady);
-  if (!isStopped && !hasExpired(await system.get<Lease>(LEASES, name), look.nowMs)) return undefined;
+  const lease = isStopped ? undefined : await system.get<Lease>(LEASES, name);
+  if (!isStopped && !hasExpired(lease, look.nowMs)) return undefined;
+
+  const words = component.replace('-', ' ');
+  const silent = `The ${words} has stopped renewing its Lease, so ${effect}.`;
+  const blocked = lease && (await look.optional(whyNotRenewed(lease, look)));
+  if (blocked !== undefined) return through(silent, blocked);
+
+  const member = first === undefined ? `${component}-1` : memberOf(first);
   const found = because(
     component === 'scheduler' ? 'scheduler' : 'controller',
-    `No ${component.replace('-', ' ')} is running, so ${effect}.`,
+    isStopped ? `No ${words} is running, so ${effect}.` : silent,
     [
       isStopped
         ? `pod kube-system/${first.metadata.name} is not ready`
         : `Lease kube-system/${name} has expired`,
     ],
-    reviveStep(first === undefined ? `${component}-1` : memberOf(first)),
+    isStopped ? reviveStep(member) : silenceStep(member),
   );
   return {
     ...found,
@@ -62,23 +71,26 @@ export async function whyNoProxy(node: string, look: Lookup): Promise<Explanatio
   );
 }
 
-export function reviveStep(member: string, noun = 'it'): Steps {
-  const [start, resume, reconnect] = ['start', 'resume', 'reconnect'].map((verb) =>
+function commandsFor(member: string) {
+  return ['start', 'resume', 'reconnect'].map((verb) =>
     change('start-member', `\`kubelab ${verb} ${member}\``),
   );
+}
+
+export function reviveStep(member: string, noun = 'it'): Steps {
+  const [start, resume, reconnect] = commandsFor(member);
   return advise`Start ${noun} with ${start}. If \`kubelab status\` shows it as paused or cut off, use ${resume} or ${reconnect}.
     If it is shown as running, it may be hung: read \`kubelab logs ${member}\`, and kill it before you start it.`;
+}
+
+/** The advice if only a Lease shows that something is wrong with a process. */
+export function silenceStep(member: string): Steps {
+  const [start, resume, reconnect] = commandsFor(member);
+  return advise`Check \`kubelab status\`. If it is running, \`kubelab logs ${member}\` shows why it cannot renew
+    its Lease. If it is stopped, paused or cut off, use ${start}, ${resume} or ${reconnect}.`;
 }
 
 /** Returns the name of the lab process that a pod in kube-system represents. */
 export function memberOf({ metadata }: Pod): string {
   return metadata.annotations?.['kubelab.dev/member'] ?? metadata.name;
-}
-
-/** A tolerance for a late Lease renewal, and for a browser's clock skew. */
-const LEASE_SLACK_MS = 5000;
-
-export function hasExpired(lease: Lease | undefined, nowMs: number): boolean {
-  const { renewTime, leaseDurationSeconds = 0 } = lease?.spec ?? {};
-  return nowMs - Date.parse(renewTime ?? '') > leaseDurationSeconds * 1000 + LEASE_SLACK_MS;
 }

@@ -1,8 +1,10 @@
 /** Explains why a node does not run pods. */
-import type { Lease, Node } from '@kubelab/api';
+import type { Lease, Node, PersistentVolume } from '@kubelab/api';
 import { getCondition, isNodeReady, lacksCniPlugin } from '@kubelab/api/conditions';
-import { advise, change } from './changes.ts';
-import { hasExpired, reviveStep, whyNoProxy } from './components.ts';
+import { nodeSelectorMatcher } from '@kubelab/api/node-affinity';
+import { OUT_OF_SERVICE } from '@kubelab/api/tolerations';
+import { advise, change, type Steps } from './changes.ts';
+import { reviveStep, silenceStep, whyNoProxy } from './components.ts';
 import {
   because,
   conditionText,
@@ -10,10 +12,13 @@ import {
   type Facts,
   healthy,
   kubectl,
+  kubectlIn,
   some,
+  through,
   title,
 } from './facts.ts';
-import { LEASES } from './kinds.ts';
+import { LEASES, VOLUMES } from './kinds.ts';
+import { hasExpired, whyNoHeartbeat } from './leases.ts';
 import { isBad } from './other.ts';
 import type { Rules } from './rules.ts';
 
@@ -35,21 +40,38 @@ const PRESSURES = new Map([
 export const INSTALL_CNI_STEP =
   'Install a CNI plugin such as Flannel or Calico, or check the pods of the installed one with `kubectl get pods -A -o wide`.';
 
-export const nodeRules: Rules<Node, { lease: Lease | undefined; noProxy: Explanation | undefined }> = {
+interface Related {
+  lease: Lease | undefined;
+  noProxy: Explanation | undefined;
+  /** What keeps the kubelet from renewing its Lease. */
+  blocked: Explanation | undefined;
+  /** For a node that does not report: the claims whose data no other node has. */
+  claims: readonly string[];
+}
+
+export const nodeRules: Rules<Node, Related> = {
   async gather(node, look) {
     const { name } = node.metadata;
     const lease = await look.optional(look.in('kube-node-lease').get<Lease>(LEASES, name));
-    const isUp = isNodeReady(node) && !hasExpired(lease, look.nowMs);
-    return { lease, noProxy: isUp ? await look.optional(whyNoProxy(name, look)) : undefined };
+    if (isNodeReady(node) && !hasExpired(lease, look.nowMs))
+      return { lease, noProxy: await look.optional(whyNoProxy(name, look)) };
+
+    const volumes = isSilent(node) ? await look.optional(look.cluster.list<PersistentVolume>(VOLUMES)) : [];
+    const claims = claimsTiedTo(node, volumes ?? []);
+    return { lease, claims, blocked: await look.optional(whyNoHeartbeat(name, look)) };
   },
   explain(facts) {
-    const { object: node, lease } = facts;
+    const { object: node, lease, blocked, claims = [] } = facts;
     const { name } = node.metadata;
+    if (blocked !== undefined) return through(`${title(facts)} sends no heartbeats.`, blocked);
     const notReady = whyNotReady(node);
-    if (notReady !== undefined) return notReady;
+    if (notReady !== undefined)
+      return claims.length === 0
+        ? notReady
+        : { ...notReady, ...advise`${notReady} ${lostNodeStep(node, claims)}` };
     if (hasExpired(lease, facts.nowMs)) {
       const answer = `${title(facts)} is still marked Ready, but its kubelet has stopped sending heartbeats.`;
-      return because('node', answer, [`Lease last renewed at ${lease?.spec?.renewTime}`], reviveStep(name));
+      return because('node', answer, [`Lease last renewed at ${lease?.spec?.renewTime}`], silenceStep(name));
     }
     const condition = whyUnderPressure(facts, node) ?? facts.noProxy;
     if (condition !== undefined) return condition;
@@ -73,6 +95,42 @@ export const nodeRules: Rules<Node, { lease: Lease | undefined; noProxy: Explana
     );
   },
 };
+
+export function isSilent(node: Node): boolean {
+  return getCondition(node.status?.conditions, 'Ready')?.status === 'Unknown';
+}
+
+/** Returns the claims whose data exists only on this node. */
+export function claimsTiedTo(node: Node, volumes: readonly PersistentVolume[]): string[] {
+  // A volume that would also suit a node of another name, such as a zone's disk, is not tied to this one.
+  const labels = Object.entries(node.metadata.labels ?? {}).filter(([, text]) => text !== node.metadata.name);
+  const twin = { ...node, metadata: { ...node.metadata, name: '', labels: Object.fromEntries(labels) } };
+  return volumes.flatMap(({ spec, status }) => {
+    const required = spec?.nodeAffinity?.required;
+    const suits = required && status?.phase === 'Bound' ? nodeSelectorMatcher(required) : undefined;
+    return suits?.(node) && !suits(twin) ? `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}` : [];
+  });
+}
+
+/** The advice for a node that cannot be brought back. `claims` are those whose volumes are on that node. */
+export function lostNodeStep(node: Node | undefined, claims: readonly string[]): Steps {
+  const data =
+    claims.length === 0
+      ? ''
+      : `If the node does not return, the data of claim ${some(claims)} is lost. To start with an empty volume, delete the claim and then its pod. ` +
+        'A volume of the StorageClass `shared` survives the loss of a node.';
+  if (node === undefined || node.spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE))
+    return { next: data };
+
+  const taint = kubectlIn(
+    undefined,
+    'taint',
+    'node',
+    node.metadata.name,
+    `${OUT_OF_SERVICE}=nodeshutdown:NoExecute`,
+  );
+  return advise`${advise`If the node is gone for good, release its pods with ${change('out-of-service', taint)}.`} ${data}`;
+}
 
 /** Explains why a node is not Ready. `noun` is the word that the advice uses for the node. */
 export function whyNotReady(node: Node, noun = 'it'): Explanation | undefined {

@@ -38,8 +38,9 @@ import {
   REPLICATION_CONTROLLERS,
   STATEFUL_SETS,
 } from './kinds.ts';
+import { whyNoHeartbeat } from './leases.ts';
 import { restrictionOf } from './network-policy.ts';
-import { whyNotReady } from './node.ts';
+import { isSilent, lostNodeStep, whyNotReady } from './node.ts';
 import { isFlapping, isPlannedExit, lossWarning, RECENT_MS, runMsOf, START_MS, statusesOf } from './pods.ts';
 import { gatherPrograms, type Programs, withPrograms } from './program.ts';
 import { gatherRecentChanges, type RecentChanges, withRecentChanges } from './recent-changes.ts';
@@ -60,6 +61,8 @@ interface Related extends Unscheduled, Programs {
   owner: Owner | undefined;
   /** True if the node could not be read, in which case it may still exist. */
   isNodeUnread: boolean;
+  /** What keeps the kubelet of a node that is not ready from renewing its Lease. */
+  noHeartbeat: Explanation | undefined;
   recent: RecentChanges | undefined;
   similar: Awaited<ReturnType<typeof gatherSimilar>>;
   policies: readonly NetworkPolicy[] | undefined;
@@ -90,6 +93,8 @@ export const podRules: Rules<Pod, Related> = {
       similar,
       owner,
       policies,
+      noHeartbeat:
+        read?.node && isSilent(read.node) ? await look.optional(whyNoHeartbeat(nodeName, look)) : undefined,
       isNodeUnread: read === undefined,
     };
   },
@@ -330,6 +335,8 @@ function whyNodeIsSilent(facts: Known<Pod, Related>): Explanation | undefined {
       [],
       'Recreate the pod without that `nodeName`.',
     );
+  if (facts.noHeartbeat !== undefined)
+    return through(`${bound}, which sends no heartbeats.`, facts.noHeartbeat);
   const notReady = whyNotReady(node, 'the node');
   return (
     notReady && { ...notReady, answer: `${bound}, which is not ready.`, culprit: subjectOf(NODES, node) }
@@ -342,12 +349,14 @@ function whyTerminating(facts: Known<Pod, Related>, awaited?: Explanation): Find
   if (seconds === 0) return deletionRules.explain(facts, awaited);
   const since = `deletionTimestamp: ${deletionTimestamp}`;
   const silent = whyNodeIsSilent(facts);
-  if (silent !== undefined)
+  if (silent !== undefined) {
+    const mayBeLost = silent.cause === 'node' && facts.node !== undefined && isSilent(facts.node);
     return through(
       `${title(facts)} is stuck in Terminating, because only its kubelet can confirm that it has stopped.`,
-      silent,
+      mayBeLost ? { ...silent, ...advise`${silent} ${lostNodeStep(facts.node, [])}` } : silent,
       since,
     );
+  }
   const answer = `${title(facts)} is being deleted, and its containers have ${seconds} s to exit.`;
   // The pod is terminating normally. If it was evicted, explain why.
   return (

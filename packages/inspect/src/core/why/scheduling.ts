@@ -1,5 +1,5 @@
 /** Explains why a pod has not been scheduled. */
-import type { Deployment, Node, Pod } from '@kubelab/api';
+import type { Deployment, Lease, Node, PersistentVolumeClaim, Pod } from '@kubelab/api';
 import { getCondition, isNodeReady, lacksCniPlugin } from '@kubelab/api/conditions';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
@@ -15,6 +15,7 @@ import { whyDown } from './components.ts';
 import {
   type AnyObject,
   because,
+  conditionText,
   type Explanation,
   type Facts,
   kubectlIn,
@@ -27,16 +28,18 @@ import {
   title,
   wait,
 } from './facts.ts';
-import { CLAIMS, DEPLOYMENTS, NODES, PODS } from './kinds.ts';
+import { CLAIMS, DEPLOYMENTS, LEASES, NODES, PODS, VOLUMES } from './kinds.ts';
 import { INSTALL_CNI_STEP } from './node.ts';
 import { ownedBy, selecting } from './pods.ts';
 import { withQuota } from './quota.ts';
 import { type Known, type Lookup, subjectOf } from './rules.ts';
-import { blocksScheduling } from './storage.ts';
+import { blocksScheduling, isStranded } from './storage.ts';
 
 export interface Unscheduled {
   nodes: readonly Node[] | undefined;
   noScheduler: Explanation | undefined;
+  /** The lab's process that has tried to schedule the pod. */
+  leader: string | undefined;
   /** The scheduled pods that the pod must not share a node or zone with. */
   avoided: readonly Pod[];
   /** The Deployment that is rolling out the pod. */
@@ -51,6 +54,9 @@ interface Rollout {
   readonly isMakingRoom: boolean;
 }
 
+/** The reason of an attempt that has ended with an error, and not with a verdict. */
+const SCHEDULER_ERROR = 'SchedulerError';
+
 export async function gatherUnscheduled(
   pod: Pod,
   owner: AnyObject | undefined,
@@ -59,17 +65,35 @@ export async function gatherUnscheduled(
   const claims = await Promise.all(claimNamesOf(pod).map((name) => look.optional(look.about(CLAIMS, name))));
   const isDefault = pod.spec.schedulerName === 'default-scheduler';
   const effect = `pod ${pod.metadata.name} stays Pending`;
-  const isAvoiding = getCondition(pod.status?.conditions, 'PodScheduled')?.message?.includes('anti-affinity');
+  const scheduled = getCondition(pod.status?.conditions, 'PodScheduled');
+  const [hasFailed, isAvoiding] = [
+    scheduled?.reason === SCHEDULER_ERROR,
+    scheduled?.message?.includes('anti-affinity'),
+  ];
   const others = isAvoiding ? ((await look.optional(look.cluster.list<Pod>(PODS))) ?? []) : [];
   return {
     avoided: others.filter(
       (other) => other.spec.nodeName && !isPodTerminal(other) && separatingKeys(pod, other).length > 0,
     ),
     noScheduler: isDefault ? await look.optional(whyDown('scheduler', effect, look)) : undefined,
-    awaited: claims.find((claim) => claim !== undefined && blocksScheduling(claim)),
+    leader: hasFailed && isDefault ? await look.optional(leaderOf(look)) : undefined,
+    awaited:
+      claims.find((claim) => claim !== undefined && blocksScheduling(claim)) ??
+      (await look.optional(strandedVolume(claims, look))),
     nodes: await look.optional(look.cluster.list<Node>(NODES)),
     rollout: owner && (await look.optional(rolloutOf(owner, look))),
   };
+}
+
+async function leaderOf(look: Lookup): Promise<string> {
+  const lease = await look.in('kube-system').get<Lease>(LEASES, 'kube-scheduler');
+  return /^scheduler-\d+$/.exec(lease?.spec.holderIdentity ?? '')?.[0] ?? 'scheduler-1';
+}
+
+async function strandedVolume(claims: readonly (Facts | undefined)[], look: Lookup) {
+  const names = claims.map((claim) => (claim?.object as PersistentVolumeClaim | undefined)?.spec?.volumeName);
+  const volumes = await Promise.all(names.map((name) => look.cluster.about(VOLUMES, name || undefined)));
+  return volumes.find((volume) => volume !== undefined && isStranded(volume));
 }
 
 /** Returns the topology keys of the anti-affinity terms between two pods. A `namespaceSelector` is taken to match. */
@@ -151,6 +175,12 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
       [`schedulerName: ${schedulerName}`],
       next,
     );
+  }
+  if (scheduled.reason === SCHEDULER_ERROR) {
+    const log = facts.leader === undefined ? "The scheduler's log" : `\`kubelab logs ${facts.leader}\``;
+    const answer = `The scheduler failed while it was placing pod ${pod.metadata.name}, and will try again.`;
+    const next = `Fix the plugin, extender or object that the message names. ${log} has the details.`;
+    return because('scheduler', answer, [conditionText(scheduled)], next);
   }
   const nominated = pod.status?.nominatedNodeName;
   if (nominated) {

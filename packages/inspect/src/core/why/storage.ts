@@ -41,9 +41,9 @@ import {
   waitThen,
 } from './facts.ts';
 import { NODES, PODS, STORAGE_CLASSES, VOLUMES } from './kinds.ts';
-import { whyNotReady } from './node.ts';
+import { claimsTiedTo, isSilent, lostNodeStep, whyNotReady } from './node.ts';
 import { inTrouble } from './pods.ts';
-import type { Known, Rules } from './rules.ts';
+import { type Known, type Rules, subjectOf } from './rules.ts';
 import { whyWorkloadLacksPods, workloadWith } from './workloads.ts';
 
 interface Related {
@@ -313,6 +313,11 @@ function whyNotResized(facts: Claim): Explanation | undefined {
   );
 }
 
+/** Whether the facts are about a volume that none of the working nodes can reach. */
+export function isStranded(facts: Facts): boolean {
+  return (facts as Facts & { nodes?: readonly Node[] }).nodes?.some(isNodeReady) === false;
+}
+
 export const volumeRules: Rules<PersistentVolume, { nodes: readonly Node[] }> = {
   needsController: true,
   async gather({ spec }, look) {
@@ -354,18 +359,22 @@ export const volumeRules: Rules<PersistentVolume, { nodes: readonly Node[] }> = 
         next,
       );
     }
-    if (nodes?.length === 0) {
-      const next =
-        'Add the node that its `nodeAffinity` selects. A volume that you create for another node does not have its data.';
+    if (nodes?.length === 0)
       return because(
         'node',
         `${title(facts)} is tied to a node that does not exist.`,
         [`nodeAffinity: ${JSON.stringify(spec?.nodeAffinity?.required)}`],
-        next,
+        advise`Add the node that its \`nodeAffinity\` selects.
+          A volume that you create for another node does not have its data. ${lostNodeStep(undefined, status?.phase === 'Bound' ? [claim] : [])}`,
       );
+    const node = isStranded(facts) ? nodes?.[0] : undefined;
+    const down = node && whyNotReady(node);
+    if (node !== undefined && down !== undefined) {
+      const claims = isSilent(node) ? claimsTiedTo(node, [facts.object]) : [];
+      const steps = claims.length === 0 ? down : advise`${down} ${lostNodeStep(node, claims)}`;
+      const cause = { ...down, ...steps, culprit: subjectOf(NODES, node) };
+      return through(`${title(facts)} is on a node that is down.`, cause);
     }
-    const down = nodes?.[0] === undefined || nodes.some(isNodeReady) ? undefined : whyNotReady(nodes[0]);
-    if (down !== undefined) return through(`${title(facts)} is on a node that is down.`, down);
     if (status?.phase !== 'Bound' && status?.phase !== 'Available')
       return because('starting', `${title(facts)} is not available yet.`, evidence, CHECK_CONTROLLER);
     const state =

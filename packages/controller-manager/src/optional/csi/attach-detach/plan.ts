@@ -6,10 +6,10 @@ import {
   isNodeReady,
   isPodTerminal,
   type Node,
+  OUT_OF_SERVICE,
   type PersistentVolume,
   type VolumeAttachment,
 } from '@kubelab/api';
-import { OUT_OF_SERVICE } from '../../../pod-gc/plan.ts';
 import type { Cached } from '../../../shared/objects.ts';
 import type { CachedPod } from '../../../shared/pods.ts';
 
