@@ -1,12 +1,22 @@
+import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';
+import { expand } from '@kubelab/api/ingress';
 import { oncePer } from '@kubelab/component-base';
-import type { Access, BasicAuthentication, Rate, Route } from './core/routes.ts';
+import type {
+  Access,
+  BasicAuthentication,
+  ExternalAuthentication,
+  HeaderChange,
+  Rate,
+  Route,
+} from './core/routes.ts';
 import { credentialsOf } from './core/access.ts';
-import { BcryptChecks } from './bcrypt-checks.ts';
-import { isBcrypt, isPassword } from './core/htpasswd.ts';
+import { SlowChecks } from './slow-checks.ts';
+import { isSlow, isPassword } from './core/htpasswd.ts';
 import type { Duplex } from 'node:stream';
+import { askAuthServer, type ExternalAuthDeps } from './external-auth.ts';
 import type { Listener } from './listener.ts';
-import { addressOf, type Request, type Response } from './request-facts.ts';
+import { addressOf, type Request, type Response, variablesOf } from './request-facts.ts';
 
 /** The maximum number of client addresses that are tracked for rate limiting, across all routes. */
 const ADDRESSES_MAX = 50_000;
@@ -23,7 +33,7 @@ export class AccessGuard {
   /** The state of the rate limiter: for each route and client address, the time at which the leaky bucket will be empty. */
   readonly #served = new Map<string, number>();
   readonly #open = new Map<string, number>();
-  readonly #bcrypt = new BcryptChecks();
+  readonly #slow = new SlowChecks();
 
   constructor(now: () => number = () => performance.now()) {
     this.#now = now;
@@ -67,7 +77,7 @@ export class AccessGuard {
     const given = credentialsOf(basic, header);
     if (given === undefined) return false;
     const { password, hash } = given;
-    return isBcrypt(hash) ? this.#bcrypt.check(password, hash) : isPassword(password, hash);
+    return isSlow(hash) ? this.#slow.check(password, hash) : isPassword(password, hash);
   }
 
   /** Adds a request to a leaky bucket that drains at the allowed rate. Returns false if the bucket would overflow. */
@@ -107,47 +117,100 @@ const blockListOf = oncePer((ranges: readonly string[]) => {
 });
 
 const TEXTS = {
+  302: '302 Found',
   401: '401 Authorization Required',
   403: '403 Forbidden',
   421: '421 Misdirected Request',
+  500: '500 Internal Server Error',
   503: '503 Service Temporarily Unavailable',
 } as const;
 
 /** The response to a client that is not allowed to use a route. */
 interface RefusalAnswer {
   readonly code: keyof typeof TEXTS;
-  readonly headers: Readonly<Record<string, string>>;
+  readonly headers: Readonly<Record<string, string | string[]>>;
   readonly text: string;
+}
+
+/** What the authentication server adds to a request that it has admitted, and to the response. */
+export interface Admission {
+  readonly requestHeaders: readonly HeaderChange[];
+  readonly cookies: readonly string[];
+}
+
+const ADMITTED: Admission = { requestHeaders: [], cookies: [] };
+
+function refusal(code: RefusalAnswer['code'], headers: RefusalAnswer['headers'] = {}): RefusalAnswer {
+  return { code, headers, text: TEXTS[code] };
 }
 
 export class Refusals {
   readonly #guard = new AccessGuard();
+  readonly #deps: ExternalAuthDeps;
 
-  /**
-   * Returns the rejection to send, or undefined if the client may use the route. The request counts against the connection limit until
-   * `client` closes.
-   */
+  constructor(deps: ExternalAuthDeps) {
+    this.#deps = deps;
+  }
+
+  /** Decides whether the client may use the route. The request counts against the connection limit until `client` closes. */
   async of(
     request: Request,
     client: Response | Duplex,
-    { ingress, options }: Route,
-    { clientAuthorities }: Listener,
-  ): Promise<RefusalAnswer | undefined> {
+    route: Route,
+    listener: Listener,
+  ): Promise<RefusalAnswer | Admission> {
+    const { ingress, options } = route;
     // Reject a connection that was not verified against this route's client CAs. Its TLS handshake was for another host, or happened before
     // the CAs changed. A 421 makes the client retry on a new connection.
-    if (options.clientAuthorities !== undefined && options.clientAuthorities !== clientAuthorities)
-      return { code: 421, headers: 'stream' in request ? {} : { connection: 'close' }, text: TEXTS[421] };
-    if (options.access === undefined) return undefined;
+    if (options.clientAuthorities !== undefined && options.clientAuthorities !== listener.clientAuthorities)
+      return refusal(421, 'stream' in request ? {} : { connection: 'close' });
+    if (options.access === undefined) return ADMITTED;
+
     const facts = {
       route: ingress,
       address: addressOf(request),
       authorization: request.headers.authorization,
     };
-    const refusal = await this.#guard.check(options.access, facts, (work) => client.once('close', work));
-    if (refusal === undefined) return undefined;
-    const { code, realm = '' } = refusal;
-    const headers: Record<string, string> =
-      code === 401 ? { 'www-authenticate': `Basic realm="${realm.replace(/[^ !#-[\]-~]/g, '')}"` } : {};
-    return { code, headers, text: TEXTS[code] };
+    const found = await this.#guard.check(options.access, facts, (work) => client.once('close', work));
+    if (found?.code === 401)
+      return refusal(401, {
+        'www-authenticate': `Basic realm="${found.realm?.replace(/[^ !#-[\]-~]/g, '')}"`,
+      });
+    if (found !== undefined) return refusal(found.code);
+
+    const { external } = options.access;
+    if (external === undefined) return ADMITTED;
+    const stop = new AbortController();
+    client.once('close', () => stop.abort());
+    const answer = await askAuthServer(external, { request, route, listener }, stop.signal, this.#deps);
+    return verdictOf(
+      answer,
+      external,
+      external.signIn && expand(external.signIn, variablesOf(request, listener)),
+    );
   }
+}
+
+function verdictOf(
+  answer: IncomingMessage | undefined,
+  auth: ExternalAuthentication,
+  signIn: string | undefined,
+): RefusalAnswer | Admission {
+  const { statusCode = 0, headers = {} } = answer ?? {};
+  const { 'set-cookie': cookies = [], 'www-authenticate': challenge } = headers;
+  if (statusCode === 401 && signIn !== undefined)
+    return refusal(302, { location: signIn, 'set-cookie': cookies });
+  if (statusCode === 401)
+    return refusal(401, challenge === undefined ? {} : { 'www-authenticate': challenge });
+  if (statusCode < 200 || statusCode > 299) return refusal(statusCode === 403 ? 403 : 500);
+
+  // A header that the server has not sent is removed, so that the client cannot supply it.
+  const requestHeaders = auth.headers.map(
+    (name): HeaderChange => ({
+      action: headers[name] ? 'set' : 'remove',
+      name,
+      value: String(headers[name]),
+    }),
+  );
+  return { requestHeaders, cookies };
 }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import type { Ingress, Secret } from '@kubelab/api';
-import { noticesOf } from '@kubelab/api/ingress';
+import { noticesOf, readHtpasswd } from '@kubelab/api/ingress';
 import { hashSync } from 'bcryptjs';
 import { AccessGuard } from './access-guard.ts';
 import { accessOf } from './core/access.ts';
 import type { Access } from './core/routes.ts';
 import { corsOf } from './core/annotations.ts';
-import { isPassword, readHtpasswd } from './core/htpasswd.ts';
+import { isPassword } from './core/htpasswd.ts';
 
 const PREFIX = 'nginx.ingress.kubernetes.io/';
 const named = (annotations: Record<string, string>) =>
@@ -18,6 +18,17 @@ const secretOf = (data: Record<string, string>) =>
       Object.entries(data).map(([name, text]) => [name, Buffer.from(text).toString('base64')]),
     ),
   }) as unknown as Secret;
+
+const accessFor = (
+  annotations: Record<string, string>,
+  namespace: string,
+  secret: (key: string) => Secret | undefined,
+) =>
+  accessOf({ metadata: { namespace, annotations }, spec: {} } as Ingress, {
+    secret,
+    service: () => undefined,
+    slices: () => [],
+  });
 
 suite('access control annotations', () => {
   test('basic auth verifies apr1, MD5-crypt, {SHA} and {PLAIN} password hashes, and rejects unknown formats', () => {
@@ -31,7 +42,7 @@ suite('access control annotations', () => {
       ['secret', 'secret', false],
     ];
     for (const [password, hash, want] of cases) assert.equal(isPassword(password, hash), want, hash);
-    assert.deepEqual([...readHtpasswd('# people\r\nann:a:b\r\n\r\n')], [['ann', 'a:b']]);
+    assert.deepEqual([...readHtpasswd('# people\r\nann:a:b\r\n\r\n')], [['ann', 'a']]);
   });
 
   const check = async (
@@ -47,21 +58,21 @@ suite('access control annotations', () => {
 
   test('basic auth returns 401 without the right password, and for every request if the auth Secret is missing', async () => {
     const annotations = named({ 'auth-type': 'basic', 'auth-secret': 'users' });
-    const access = accessOf(annotations, 'shop', (key) =>
+    const access = accessFor(annotations, 'shop', (key) =>
       key === 'shop/users' ? secretOf({ auth: 'ann:{PLAIN}one' }) : undefined,
     );
     const guard = new AccessGuard();
     assert.equal(await check(guard, access, '10.0.0.1'), 401);
     assert.equal(await check(guard, access, '10.0.0.1', basic('ann:two')), 401);
     assert.equal(await check(guard, access, '10.0.0.1', basic('ann:one')), undefined);
-    const broken = accessOf(annotations, 'shop', () => undefined);
+    const broken = accessFor(annotations, 'shop', () => undefined);
     assert.equal(await check(guard, broken, '10.0.0.1', basic('ann:one')), 401);
   });
 
   test('whitelist-source-range and denylist-source-range return 403 for blocked client IPs', async () => {
     const none = () => undefined;
-    const allowed = accessOf(named({ 'whitelist-source-range': '10.0.0.0/8, fd00::/8' }), '', none);
-    const denied = accessOf(named({ 'denylist-source-range': '10.1.0.0/16' }), '', none);
+    const allowed = accessFor(named({ 'whitelist-source-range': '10.0.0.0/8, fd00::/8' }), '', none);
+    const denied = accessFor(named({ 'denylist-source-range': '10.1.0.0/16' }), '', none);
     const guard = new AccessGuard();
     assert.deepEqual(
       await Promise.all(
@@ -73,13 +84,13 @@ suite('access control annotations', () => {
       [await check(guard, denied, '10.1.2.3'), await check(guard, denied, '10.2.0.1')],
       [403, undefined],
     );
-    assert.equal(accessOf({}, '', none), undefined);
+    assert.equal(accessFor({}, '', none), undefined);
   });
 
   test('the rate limit applies per client address, and recovers over time', async () => {
     let now = 0;
     const guard = new AccessGuard(() => now);
-    const access = accessOf(named({ 'limit-rps': '2', 'limit-burst-multiplier': '1' }), '', () => undefined);
+    const access = accessFor(named({ 'limit-rps': '2', 'limit-burst-multiplier': '1' }), '', () => undefined);
     const ask = async (address = '10.0.0.1') => (await check(guard, access, address)) ?? 200;
     assert.deepEqual([await ask(), await ask(), await ask(), await ask()], [200, 200, 200, 503]);
     assert.equal(await ask('10.0.0.2'), 200);
@@ -89,7 +100,7 @@ suite('access control annotations', () => {
 
   test('limit-connections returns 503 at the limit, and admits the client again once a connection closes', async () => {
     const guard = new AccessGuard();
-    const access = accessOf(named({ 'limit-connections': '1' }), '', () => undefined);
+    const access = accessFor(named({ 'limit-connections': '1' }), '', () => undefined);
     const ends: (() => void)[] = [];
     const client = { route: 'r', address: '10.0.0.1', authorization: undefined };
     const ask = () => guard.check(access ?? assert.fail('it has a limit'), client, (work) => ends.push(work));
@@ -102,7 +113,7 @@ suite('access control annotations', () => {
   test('bcrypt passwords are checked one at a time, and the results are cached', async () => {
     const annotations = named({ 'auth-type': 'basic', 'auth-secret': 'users' });
     const hash = hashSync('one', 4).replace('$2b$', '$2y$');
-    const access = accessOf(annotations, '', () => secretOf({ auth: `ann:${hash}` }));
+    const access = accessFor(annotations, '', () => secretOf({ auth: `ann:${hash}` }));
     const guard = new AccessGuard();
     const ask = (password: string) => check(guard, access, '10.0.0.1', basic(`ann:${password}`));
     assert.deepEqual(await Promise.all([ask('one'), ask('two'), ask('one')]), [undefined, 401, undefined]);

@@ -1,9 +1,18 @@
-import { corsHeaders, redirectLocation } from './core/http-rules.ts';
-import type { RequestFacts } from './core/match.ts';
+import { expand } from '@kubelab/api/ingress';
+import { corsHeaders, nginxCorsHeaders, redirectLocation } from './core/http-rules.ts';
+import { isRedirectTarget, type RequestFacts } from './core/match.ts';
 import type { Route } from './core/routes.ts';
 import { HTTPS_LISTENER, type Listener } from './listener.ts';
-import type { Refusals } from './access-guard.ts';
-import { authorityOf, isPreflight, type Request, type Response, splitUrl } from './request-facts.ts';
+import type { Admission, Refusals } from './access-guard.ts';
+import {
+  authorityOf,
+  isPreflight,
+  pathFor,
+  type Request,
+  type Response,
+  splitUrl,
+  variablesOf,
+} from './request-facts.ts';
 import { redirect, say, writeHead } from './responses.ts';
 
 /** The forwarded ports that clients connect to. A redirect to HTTPS must use the port that the client can reach. */
@@ -20,24 +29,33 @@ interface Exchange {
   readonly listener: Listener;
 }
 
-/** Answers requests that need no backend, such as redirects and rejections, and returns whether it did. */
+const HSTS = { 'strict-transport-security': 'max-age=31536000; includeSubDomains' };
+
+/** Returns the headers that an Ingress adds to every response, including the controller's own. */
+export function routeHeaders({ route: { options }, facts, listener }: Exchange): Record<string, string> {
+  const { cors, isNginx = false, responseHeaders } = options;
+  // A browser would remember HSTS for all other programs on the user's machine.
+  const isStrict = isNginx && listener.isTls && !/(^|\.)localhost$/.test(facts.host);
+  return {
+    ...(cors && (isNginx ? nginxCorsHeaders(cors, facts) : corsHeaders(cors, facts, false))),
+    ...(isStrict ? HSTS : {}),
+    ...responseHeaders,
+  };
+}
+
+/** Answers a request that needs no backend, such as a redirect or a rejection. Otherwise, returns its admission. */
 export async function answerWithoutBackend(
-  { request, response, route, facts, listener }: Exchange,
+  exchange: Exchange,
   refusals: Refusals,
   publishedPorts: PublishedPorts | undefined,
-): Promise<boolean> {
+): Promise<Admission | undefined> {
+  if (answerBeforeAccess(exchange, publishedPorts)) return undefined;
+
+  const { request, response, route, facts, listener } = exchange;
   const { options, http } = route;
-  const { path, query } = splitUrl(request.url ?? '/');
-  if (options.redirectsToTls && !listener.isTls) {
-    const port = tlsPortFor(request, publishedPorts);
-    redirect(response, 308, `https://${facts.host}${port === 443 ? '' : `:${port}`}${path}${query}`);
-  } else if (options.redirect !== undefined) {
-    redirect(response, options.redirect.code, options.redirect.location);
-  } else if (options.cors !== undefined && isPreflight(facts)) {
-    writeHead(response, 204, corsHeaders(options.cors, facts, true) ?? {});
-    response.end();
-  } else if (await refuse({ request, response, route, facts, listener }, refusals)) {
-    return true;
+  const verdict = await refusals.of(request, response, route, listener);
+  if ('code' in verdict) {
+    say(response, verdict.code, verdict.text, verdict.headers);
   } else if (options.unservable !== undefined) {
     say(response, 501, `501 Not Implemented: ${options.unservable}`);
   } else if (http?.cors !== undefined && isPreflight(facts)) {
@@ -49,23 +67,42 @@ export async function answerWithoutBackend(
       authority: authorityOf(request),
       port: listener.port,
       tlsPort: tlsPortFor(request, publishedPorts),
-      path,
-      query,
+      ...splitUrl(request.url ?? '/'),
     };
     redirect(response, http.redirect.code, redirectLocation(http.redirect, route.path, place));
-  } else if (Number(request.headers['content-length'] ?? 0) > options.bodyBytesMax) {
+  } else if (isTooLarge(exchange)) {
     say(response, 413, '413 Request Entity Too Large');
+  } else return verdict;
+  return undefined;
+}
+
+/** Sends the answers of an Ingress that every client gets, and returns whether it did. */
+function answerBeforeAccess(exchange: Exchange, publishedPorts: PublishedPorts | undefined): boolean {
+  const { request, response, route, facts, listener } = exchange;
+  const { cors, isNginx = false, redirectsToTls, dropsSlash, redirect: rule } = route.options;
+
+  if (isNginx && isTooLarge(exchange)) {
+    say(response, 413, '413 Request Entity Too Large');
+  } else if (isNginx && facts.method === 'OPTIONS' && cors && nginxCorsHeaders(cors, facts)) {
+    writeHead(response, 204, {});
+    response.end();
+  } else if (rule === undefined && isRedirectTarget(route)) {
+    redirect(response, 302, pathFor(route, request));
+  } else if (redirectsToTls && !listener.isTls) {
+    const port = tlsPortFor(request, publishedPorts);
+    const url = `https://${facts.host}${port === 443 ? '' : `:${port}`}${variablesOf(request, listener).request_uri}`;
+    redirect(response, 308, dropsSlash === true ? url.replace(/\/$/, '') : url);
+  } else if (rule !== undefined) {
+    redirect(response, rule.code, expand(rule.location, variablesOf(request, listener)));
+  } else if (!isNginx && cors !== undefined && isPreflight(facts)) {
+    writeHead(response, 204, corsHeaders(cors, facts, true) ?? {});
+    response.end();
   } else return false;
   return true;
 }
 
-async function refuse(
-  { request, response, route, listener }: Exchange,
-  refusals: Refusals,
-): Promise<boolean> {
-  const refusal = await refusals.of(request, response, route, listener);
-  if (refusal !== undefined) say(response, refusal.code, refusal.text, refusal.headers);
-  return refusal !== undefined;
+function isTooLarge({ request, route }: Exchange): boolean {
+  return Number(request.headers['content-length'] ?? 0) > route.options.bodyBytesMax;
 }
 
 /**

@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
-import type { Random } from '@kubelab/component-base';
+import { type Random, realClock } from '@kubelab/component-base';
+import { affinityCookie, indexOfPod } from './core/affinity.ts';
 import { pickBackend } from './core/http-rules.ts';
 import { chooseRoute, chooseUpstream, type RequestFacts } from './core/match.ts';
 import type { HeaderChange, Route, RouteTable, Target, Upstream } from './core/routes.ts';
@@ -54,8 +54,10 @@ export class Destinations {
   choose(route: Route, facts: RequestFacts): Destination {
     const dice = this.#options.random.float();
     const { http } = route;
-    if (http === undefined)
-      return { upstream: chooseUpstream(route, facts, dice), requestHeaders: [], responseHeaders: [] };
+    if (http === undefined) {
+      const { requestHeaders = [] } = route.options;
+      return { upstream: chooseUpstream(route, facts, dice), requestHeaders, responseHeaders: [] };
+    }
     const backend = pickBackend(http.backends, dice);
     return {
       upstream: backend?.upstream,
@@ -65,21 +67,23 @@ export class Destinations {
   }
 
   /** Returns the endpoints in the order in which to try them, and the affinity cookie that pins the client to the first endpoint. */
-  endpoints(route: Route, upstream: Upstream, facts: RequestFacts): { targets: Target[]; cookie?: string } {
+  endpoints(
+    route: Route,
+    upstream: Upstream,
+    facts: RequestFacts,
+    isTls = false,
+  ): { targets: Target[]; cookie?: string } {
     const rotated = this.#turns.next(upstream);
     const [first] = rotated;
-    const name = route.options.affinityCookie;
-    if (first === undefined || name === undefined) return { targets: rotated };
-    const given = facts.cookie(name);
-    const known = rotated.findIndex((target) => targetKey(target) === given);
-    if (known >= 0) return { targets: [...rotated.slice(known), ...rotated.slice(0, known)] };
-    return { targets: rotated, cookie: `${name}=${targetKey(first)}; Path=/; HttpOnly` };
-  }
-}
+    const { affinity, isNginx = false } = route.options;
+    const isLegacyCanary = upstream === route.canary?.upstream && !route.canary.isSticky;
+    if (first === undefined || affinity === undefined || isLegacyCanary) return { targets: rotated };
 
-/** Identifies an endpoint without revealing its address. */
-function targetKey({ host, port }: Target): string {
-  return createHash('sha256').update(`${host}:${port}`).digest('hex').slice(0, 32);
+    const known = indexOfPod(route, rotated, facts);
+    if (known >= 0) return { targets: [...rotated.slice(known), ...rotated.slice(0, known)] };
+    const settings = isNginx && isTls ? { ...affinity, isSecure: true } : affinity;
+    return { targets: rotated, cookie: affinityCookie(settings, upstream, first, realClock.now()) };
+  }
 }
 
 /** The counters restart beyond this many upstreams, so that those of deleted Services do not accumulate. */

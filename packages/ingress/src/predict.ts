@@ -38,8 +38,12 @@ async function predictIngresses(question: RouteQuestion, classes: IngressClass[]
   const facts = factsOfUrl(url);
   const hosts = [facts.host, wildcardOf(facts.host), ''];
   const rules = ingresses.flatMap(rulesIn).filter(({ host }) => hosts.includes(host));
+  const passed = url.protocol === 'https:' ? table.passthrough?.get(facts.host) : undefined;
+  if (passed !== undefined)
+    return { status: 'ok', text: `An Ingress passes TLS through for ${facts.host}.`, backends: [passed] };
+
   const route = chooseRoute(table, facts);
-  if (route === undefined) {
+  if (route === undefined || route.options.isUnmatched === true) {
     const foreign = rules.find(({ ingress }) => !isOurs(ingress, classes))?.ingress;
     const notes =
       foreign === undefined ? [] : [`Ingress ${objectKey(foreign)} has a class that kubelab does not serve.`];

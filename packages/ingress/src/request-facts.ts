@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
+import type { Variables } from '@kubelab/api/ingress';
 import { HOP_BY_HOP } from '@kubelab/component-base/http';
 import { changePath } from './core/http-rules.ts';
 import { type RequestFacts, rewritePath } from './core/match.ts';
@@ -68,7 +69,7 @@ export function headersFor(
   const host = authorityOf(request);
   const scheme = isTls ? 'https' : 'http';
   return {
-    ...headers,
+    ...(options.isNginx === true ? asNginx(headers, options.access?.basic !== undefined) : headers),
     host: http?.rewrite?.hostname ?? options.upstreamHost ?? host,
     'x-request-id': headers['x-request-id'] ?? randomBytes(16).toString('hex'),
     'x-real-ip': client,
@@ -78,6 +79,37 @@ export function headersFor(
     'x-forwarded-proto': scheme,
     'x-forwarded-scheme': scheme,
     'x-scheme': scheme,
+  };
+}
+
+/** nginx drops names with underscores, the `Proxy` header, and a password that it has checked itself. */
+function asNginx(headers: IncomingHttpHeaders, hasPassword: boolean): IncomingHttpHeaders {
+  const isDropped = (name: string) =>
+    /[^a-z\d-]|^proxy$|^x-original-forwarded-(for|host)$/.test(name) ||
+    (hasPassword && name === 'authorization');
+  const kept = Object.entries(headers).filter(([name]) => !isDropped(name));
+  const original = kept.flatMap(([name, text]) =>
+    /^x-forwarded-(for|host)$/.test(name) ? [[name.replace('x-', 'x-original-'), text] as const] : [],
+  );
+  return Object.fromEntries([...kept, ...original]);
+}
+
+/** Returns the values of the variables in an annotation's URL. */
+export function variablesOf(request: Request, { isTls }: Listener): Variables {
+  const { path, query } = splitUrl(request.url ?? '/');
+  const [scheme, authority] = [isTls ? 'https' : 'http', authorityOf(request)];
+  return {
+    args: query.slice(1),
+    best_http_host: authority,
+    escaped_request_uri: encodeURIComponent(path + query),
+    host: factsOf(request).host,
+    http_host: authority,
+    is_args: query.slice(0, 1),
+    pass_access_scheme: scheme,
+    request_method: request.method ?? 'GET',
+    request_uri: path + query,
+    scheme,
+    uri: path,
   };
 }
 

@@ -2,11 +2,11 @@ import type { IncomingMessage } from 'node:http';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { Refusals } from './access-guard.ts';
-import { answerWithoutBackend, type PublishedPorts } from './answer-without-backend.ts';
+import { answerWithoutBackend, type PublishedPorts, routeHeaders } from './answer-without-backend.ts';
 import { changeHeaders, corsHeaders } from './core/http-rules.ts';
 import type { RequestFacts } from './core/match.ts';
 import type { Route } from './core/routes.ts';
-import type { DestinationOptions, Destinations } from './destinations.ts';
+import type { DestinationOptions, Destinations, RoundRobin } from './destinations.ts';
 import { Forwarder, LargeBodyError, SilentBackendError } from './forward.ts';
 import { GrpcForwarder } from './grpc-forward.ts';
 import type { Listener } from './listener.ts';
@@ -28,13 +28,14 @@ export interface RequestHandlerOptions extends DestinationOptions {
 export class RequestHandler {
   readonly #options: RequestHandlerOptions;
   readonly #destinations: Destinations;
-  readonly #refusals = new Refusals();
+  readonly #refusals: Refusals;
   readonly #forwarder = new Forwarder();
   readonly #grpc = new GrpcForwarder();
 
-  constructor(options: RequestHandlerOptions, destinations: Destinations) {
+  constructor(options: RequestHandlerOptions, destinations: Destinations, turns: RoundRobin) {
     this.#options = options;
     this.#destinations = destinations;
+    this.#refusals = new Refusals({ table: () => options.table(), turns, forwarder: this.#forwarder });
   }
 
   /** Closes idle connections to backends. */
@@ -65,19 +66,28 @@ export class RequestHandler {
     request.on('error', harmless('a close event follows'));
     const facts = factsOf(request);
     const route = this.#destinations.findRoute(listener, facts);
-    if (route === undefined)
-      return say(response, 404, `default backend - 404${this.#options.notFoundHint?.() ?? ''}`);
+    const notFound = () => say(response, 404, `default backend - 404${this.#options.notFoundHint?.() ?? ''}`);
+    if (route === undefined) return notFound();
+
     const exchange = { request, response, route, facts, listener };
-    if (await answerWithoutBackend(exchange, this.#refusals, this.#options.publishedPorts)) return;
+    const added = routeHeaders(exchange);
+    for (const [name, text] of Object.entries(added)) response.setHeader(name, text);
+    const admission = await answerWithoutBackend(exchange, this.#refusals, this.#options.publishedPorts);
+    if (admission === undefined) return;
     const { options, http } = route;
+    if (options.isUnmatched === true) return notFound();
+
     const { upstream, requestHeaders, responseHeaders } = this.#destinations.choose(route, facts);
     if (upstream === undefined) return say(response, 500, '500 Internal Server Error');
-    const { targets, cookie } = this.#destinations.endpoints(route, upstream, facts);
+    const { targets, cookie } = this.#destinations.endpoints(route, upstream, facts, listener.isTls);
     const [first] = targets;
     if (first === undefined) return say(response, 503, '503 Service Temporarily Unavailable');
     const path = pathFor(route, request);
     const isHttp2 = options.protocol.startsWith('grpc') || upstream.speaksHttp2 === true;
-    const headers = changeHeaders(headersFor(request, route, listener), requestHeaders);
+    const headers = changeHeaders(headersFor(request, route, listener), [
+      ...requestHeaders,
+      ...admission.requestHeaders,
+    ]);
     if (isHttp2 && 'stream' in request && 'stream' in response) {
       const { host, ...others } = headers;
       const call = {
@@ -88,7 +98,9 @@ export class RequestHandler {
         ':path': path,
       };
       const place = { target: first, isTls: options.protocol === 'grpcs', tls: upstream.tls };
-      this.#grpc.forward(call, request, response, place, (answer) => changeHeaders(answer, responseHeaders));
+      this.#grpc.forward(call, request, response, place, (answer) =>
+        changeHeaders({ ...answer, ...added }, responseHeaders),
+      );
       return;
     }
 
@@ -104,10 +116,10 @@ export class RequestHandler {
       const body = mirrorRequest(request, outgoing, this.#mirrorsOf(route, facts), this.#forwarder);
       const answer = await this.#forwarder.send(targets, { ...outgoing, body, signal, tls: upstream.tls });
       if (answer === undefined) return say(response, 502, '502 Bad Gateway');
-      const rules = http?.cors ?? options.cors;
-      const cors = rules === undefined ? undefined : corsHeaders(rules, facts, false);
-      passBack(answer, response, cookie, (headers) =>
-        changeHeaders({ ...headers, ...cors, ...options.responseHeaders }, responseHeaders),
+      const cors = http?.cors && corsHeaders(http.cors, facts, false);
+      const cookies = [(answer.response.statusCode ?? 0) < 400 ? admission.cookies : [], cookie ?? []].flat();
+      passBack(answer, response, cookies, (headers) =>
+        changeHeaders({ ...headers, ...cors, ...added }, responseHeaders),
       );
     } catch (error) {
       if (signal.aborted) return;

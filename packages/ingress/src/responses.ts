@@ -8,14 +8,14 @@ import type { Response } from './request-facts.ts';
 export function passBack(
   { response: from }: Answer,
   to: Response,
-  cookie: string | undefined,
+  cookies: readonly string[],
   change: (headers: OutgoingHttpHeaders) => OutgoingHttpHeaders,
 ): void {
   const headers: Record<string, string | string[]> = {};
   for (const [name, value] of Object.entries(from.headers)) {
     if (value !== undefined && !HOP_BY_HOP.has(name)) headers[name] = value;
   }
-  if (cookie !== undefined) headers['set-cookie'] = [...(from.headers['set-cookie'] ?? []), cookie];
+  if (cookies.length > 0) headers['set-cookie'] = [...(from.headers['set-cookie'] ?? []), ...cookies];
   writeHead(to, from.statusCode ?? 502, change(headers));
   from.once('error', () => to.destroy());
   // The cast is needed because Node's types have no common base for HTTP/1 and HTTP/2 responses.

@@ -7,11 +7,12 @@ import {
   conflictsAmong,
   isOurs,
   noticesOf,
+  referenceNotices,
+  referencesOf,
 } from '@kubelab/api/ingress';
 import type { DeepReadonly, Informer, InformerFactory } from '@kubelab/client';
 import { contain, errorMessage, type Timer } from '@kubelab/component-base';
 import { type Assignment, INGRESS_ADDRESS, isIpAddress } from './core/address-service.ts';
-import { customHeadersFrom } from './core/annotations.ts';
 import { classAddressOf, compileRoutes } from './core/compile.ts';
 import { isSame } from './core/is-same.ts';
 import type { RouteTable } from './core/routes.ts';
@@ -85,7 +86,7 @@ export class RoutesWatcher {
     this.#deps.backends.need('ingresses', ours.length > 0);
     this.#deps.backends.needConfigMaps(
       'ingresses',
-      ours.some(({ metadata }) => customHeadersFrom(metadata.annotations ?? {}) !== undefined),
+      ours.some((ingress) => referencesOf(ingress).configMap !== undefined),
     );
     this.others.follow(classes);
     for (const ingress of ours)
@@ -114,6 +115,7 @@ export class RoutesWatcher {
 
   #publish(ingress: DeepReadonly<Ingress>): void {
     const { client, log } = this.#deps;
+    this.#events.tell(Ingress, ingress, referenceNotices(ingress, this.#deps.backends.sources));
     const fixed = classAddressOf(ingress, this.#classes.list());
     const { addresses, problem }: Assignment =
       fixed === undefined ? this.#deps.addresses.of(INGRESS_ADDRESS) : { addresses: [fixed] };

@@ -191,7 +191,7 @@ suite('ingress server', () => {
 
   test('an affinity cookie pins a client to its pod', async () => {
     const pods = [await backend('a'), await backend('b'), await backend('c')];
-    routes['sticky.test'] = { targets: pods, options: { affinityCookie: 'stay' } };
+    routes['sticky.test'] = { targets: pods, options: { affinity: { cookie: 'stay', attributes: [] } } };
     publish();
     const first = await ask('sticky.test');
     const cookie = first.headers['set-cookie']?.[0]?.split(';')[0] ?? '';

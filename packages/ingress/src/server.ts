@@ -5,11 +5,13 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { SecureContext } from 'node:tls';
 import { http, readAsStream, rejectMalformedRequest } from '@kubelab/component-base/http';
+import { serverNameOf } from './client-hello.ts';
 import { INGRESS_ADDRESS } from './core/address-service.ts';
 import { chooseRoute, type RequestFacts } from './core/match.ts';
 import type { Certificate } from './core/routes.ts';
 import { Destinations, type RouteSource, RoundRobin } from './destinations.ts';
 import type { IngressFlags } from './flags.ts';
+import { forwardStream } from './forward-stream.ts';
 import { HTTP1_LIMITS, HTTP2_LIMITS } from './limits.ts';
 import { HTTP_LISTENER, HTTPS_LISTENER, type Listener } from './listener.ts';
 import { sniff, handOver, PortFront, speaksHttp2 } from './port-front.ts';
@@ -52,16 +54,32 @@ export class IngressServer {
     const addresses = options.flags['node-ip'];
     const everywhere = addresses.includes(':') ? '::' : '0.0.0.0';
     this.address = addresses.includes(',') ? everywhere : addresses;
-    this.#requests = new RequestHandler(options, new Destinations(options, this.turns, this.#parts));
+    this.#requests = new RequestHandler(
+      options,
+      new Destinations(options, this.turns, this.#parts),
+      this.turns,
+    );
     this.#http = this.share(this.createPlainPort(HTTP_LISTENER));
     const secure = this.createTls(HTTPS_LISTENER);
     this.#https = this.share(
       new PortFront(
-        (socket) => this.#parts.some((part) => part.takeTls(socket)) || handOver(socket, secure),
+        (socket) => this.#parts.some((part) => part.takeTls(socket)) || this.#meetTls(socket, secure),
         () => [secure],
       ),
     );
     this.#ofIngresses = new PortSet(options.log);
+  }
+
+  #meetTls(socket: Socket, secure: Http2SecureServer): void {
+    if ((this.options.table().passthrough?.size ?? 0) === 0) handOver(socket, secure);
+    else sniff(socket, serverNameOf, (host) => this.passThrough(socket, host) || handOver(socket, secure));
+  }
+
+  /** Forwards a TLS connection as it is, if an Ingress asks for that. Returns whether it did. */
+  passThrough(socket: Socket, host: string): boolean {
+    const upstream = this.options.table().passthrough?.get(host);
+    if (upstream !== undefined) void forwardStream(socket, this.turns.next(upstream));
+    return upstream !== undefined;
   }
 
   /** Keeps a shared port from answering on an assigned address, which it would do if it listens on all addresses of the node. */
@@ -78,7 +96,7 @@ export class IngressServer {
       if (port === HTTP_LISTENER.port) return this.createPlainPort({ ...HTTP_LISTENER, findRoute });
       const secure = this.createTls({ ...HTTPS_LISTENER, findRoute });
       return new PortFront(
-        (socket) => handOver(socket, secure),
+        (socket) => this.#meetTls(socket, secure),
         () => [secure],
       );
     };

@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { pipeBothWays } from '@kubelab/component-base';
 import { changeHeaders } from './core/http-rules.ts';
+import { isRedirectTarget } from './core/match.ts';
 import type { Destinations } from './destinations.ts';
 import type { Answer, Forwarder } from './forward.ts';
 import type { Listener } from './listener.ts';
@@ -26,7 +27,9 @@ export interface UpgradeRequest {
 export function isUpgrade(request: IncomingMessage, listener: Listener, destinations: Destinations): boolean {
   if (/\b(h2c?|http|tls)\b/i.test(request.headers.upgrade ?? '') || (bodyLengthOf(request) ?? 0) !== 0)
     return false;
-  const { options, http } = destinations.findRoute(listener, factsOf(request)) ?? {};
+  const route = destinations.findRoute(listener, factsOf(request));
+  if (route !== undefined && isRedirectTarget(route)) return false;
+  const { options, http } = route ?? {};
   return (
     (options?.redirect ?? http?.redirect) === undefined &&
     (listener.isTls || options?.redirectsToTls !== true)
@@ -43,12 +46,12 @@ export async function upgradeConnection(
   client.on('error', () => client.destroy());
   const facts = factsOf(request);
   const route = destinations.findRoute(listener, facts);
-  if (route === undefined) return refuse(client, '404 Not Found');
+  if (route === undefined || route.options.isUnmatched === true) return refuse(client, '404 Not Found');
   const { upstream, requestHeaders } = destinations.choose(route, facts);
   const targets = upstream === undefined ? [] : destinations.endpoints(route, upstream, facts).targets;
   if (targets.length === 0) return refuse(client, '503 Service Unavailable');
-  const refusal = await refusals.of(request, client, route, listener);
-  if (refusal !== undefined) return refuse(client, refusal.text, refusal.headers);
+  const verdict = await refusals.of(request, client, route, listener);
+  if ('code' in verdict) return refuse(client, verdict.text, verdict.headers);
 
   const stop = new AbortController();
   client.once('close', () => stop.abort());
@@ -57,7 +60,10 @@ export async function upgradeConnection(
       method: request.method ?? 'GET',
       path: pathFor(route, request),
       headers: {
-        ...changeHeaders(headersFor(request, route, listener), requestHeaders),
+        ...changeHeaders(headersFor(request, route, listener), [
+          ...requestHeaders,
+          ...verdict.requestHeaders,
+        ]),
         connection: 'upgrade',
         upgrade: request.headers.upgrade,
       },
@@ -87,9 +93,13 @@ function join(client: Duplex, head: Buffer, { response, upgraded }: Answer): voi
   pipeBothWays(client, upgraded.socket);
 }
 
-function refuse(client: Duplex, status: string, headers: Readonly<Record<string, string>> = {}): void {
-  const lines = Object.entries({ ...headers, connection: 'close' }).map(
-    ([name, value]) => `${name}: ${value}\r\n`,
+function refuse(
+  client: Duplex,
+  status: string,
+  headers: Readonly<Record<string, string | string[]>> = {},
+): void {
+  const lines = Object.entries({ ...headers, connection: 'close' }).flatMap(([name, values]) =>
+    [values].flat().map((value) => `${name}: ${value}\r\n`),
   );
   client.end(`HTTP/1.1 ${status}\r\n${lines.join('')}\r\n`);
 }

@@ -1,9 +1,18 @@
-import type { Secret } from '@kubelab/api';
-import { type Annotations, unsupportedIn, value, wholeNumber } from '@kubelab/api/ingress';
-import type { DeepReadonly } from '@kubelab/client';
+import {
+  type AnyIngress,
+  authServerOf,
+  isNginx,
+  type Referenced,
+  referencesOf,
+  unsupportedIn,
+  usersOf,
+  value,
+  wholeNumber,
+} from '@kubelab/api/ingress';
 import { splitList } from '@kubelab/component-base/ip';
-import { readHtpasswd } from './htpasswd.ts';
-import type { Access, BasicAuthentication, Rate } from './routes.ts';
+import { isAcmePath } from './annotations.ts';
+import type { Access, BasicAuthentication, ExternalAuthentication, Rate } from './routes.ts';
+import { type ServiceSources, targetsAt } from './services.ts';
 
 const BURST = 5;
 
@@ -11,11 +20,24 @@ export const CLOSED: Access = { isClosed: true, rates: [], unlimited: [] };
 
 /** Parses the access control annotations. Returns undefined if there are none. */
 export function accessOf(
-  annotations: Annotations,
-  namespace: string,
-  secret: (key: string) => DeepReadonly<Secret> | undefined,
+  ingress: AnyIngress,
+  sources: Referenced & ServiceSources,
+  path = '/',
 ): Access | undefined {
-  if (unsupportedIn(annotations).some(({ closes }) => closes !== 'nothing')) return CLOSED;
+  const { annotations = {} } = ingress.metadata;
+  const { secret, configMap } = referencesOf(ingress);
+  const users = usersOf(ingress, sources);
+  const lacksObject =
+    (secret !== undefined && users === undefined) ||
+    (configMap !== undefined && !sources.configMap?.(configMap));
+  if (
+    unsupportedIn(annotations).some(({ closes }) => closes !== 'nothing') ||
+    (lacksObject && isNginx(ingress))
+  )
+    return CLOSED;
+
+  const isExempt = isNginx(ingress) && isAcmePath(path);
+  const realm = value(annotations, 'auth-realm') ?? (isNginx(ingress) ? '' : 'Authentication Required');
   const ranges = (...names: string[]) =>
     names.flatMap((name) => value(annotations, name) ?? []).map(splitList)[0];
   const burst = wholeNumber(value(annotations, 'limit-burst-multiplier')) ?? BURST;
@@ -26,34 +48,36 @@ export function accessOf(
   const access: Access = {
     allowed: ranges('allowlist-source-range', 'whitelist-source-range'),
     denied: ranges('denylist-source-range'),
-    basic: basicOf(annotations, namespace, secret),
+    basic: secret === undefined || isExempt ? undefined : { realm, users },
+    external: isExempt ? undefined : externalOf(ingress, sources),
     rates: [...rate('limit-rps', 1000), ...rate('limit-rpm', 60_000)],
     connectionsMax: wholeNumber(value(annotations, 'limit-connections')) || undefined,
     unlimited: ranges('limit-allowlist', 'limit-whitelist') ?? [],
   };
   const isOpen =
-    [access.allowed, access.denied, access.basic, access.connectionsMax].every((one) => one === undefined) &&
-    access.rates.length === 0;
+    [access.allowed, access.denied, access.basic, access.external, access.connectionsMax].every(
+      (one) => one === undefined,
+    ) && access.rates.length === 0;
   return isOpen ? undefined : access;
 }
 
-function basicOf(
-  annotations: Annotations,
-  namespace: string,
-  secret: (key: string) => DeepReadonly<Secret> | undefined,
-): BasicAuthentication | undefined {
-  if (value(annotations, 'auth-type')?.toLowerCase() !== 'basic') return undefined;
-  const name = value(annotations, 'auth-secret') ?? '';
-  const { data } = secret(name.includes('/') ? name : `${namespace}/${name}`) ?? {};
-  const text = (key: string) => Buffer.from(data?.[key]?.toString() ?? '', 'base64').toString();
-  const isMap = value(annotations, 'auth-secret-type') === 'auth-map';
-  const users =
-    data === undefined
-      ? undefined
-      : isMap
-        ? new Map(Object.keys(data).map((user) => [user, text(user).trim()]))
-        : readHtpasswd(text('auth'));
-  return { realm: value(annotations, 'auth-realm') ?? 'Authentication Required', users };
+function externalOf({ metadata }: AnyIngress, sources: ServiceSources): ExternalAuthentication | undefined {
+  const { annotations = {} } = metadata;
+  const url = value(annotations, 'auth-url');
+  if (url === undefined) return undefined;
+
+  const server = authServerOf(annotations);
+  const signIn = value(annotations, 'auth-signin');
+  const back = 'rd=$scheme://$http_host$escaped_request_uri';
+  return {
+    url,
+    targets: server && targetsAt(sources, server.host, server.port),
+    signIn:
+      signIn === undefined || /[?&]rd=[^&]/.test(signIn)
+        ? signIn
+        : `${signIn}${signIn.includes('?') ? '&' : '?'}${back}`,
+    headers: splitList(value(annotations, 'auth-response-headers')?.toLowerCase() ?? ''),
+  };
 }
 
 /** Returns the password from an `Authorization` header and the stored hash for its user. Returns undefined if the user is unknown. */

@@ -1,6 +1,14 @@
-import { type Annotations, flag, pathPattern, value, wholeNumber } from '@kubelab/api/ingress';
+import {
+  type Annotations,
+  type AnyIngress,
+  flag,
+  isNginx,
+  pathPattern,
+  value,
+  wholeNumber,
+} from '@kubelab/api/ingress';
 import { splitList } from '@kubelab/component-base/ip';
-import type { BackendProtocol, Canary, Cors, RouteOptions } from './routes.ts';
+import type { Affinity, BackendProtocol, Canary, Cors, RouteOptions } from './routes.ts';
 
 const READ_TIMEOUT_S = 60;
 const MEBI = 1024 * 1024;
@@ -10,27 +18,66 @@ const PROTOCOLS: Readonly<Record<string, BackendProtocol>> = {
   GRPC: 'grpc',
   GRPCS: 'grpcs',
 };
+const WITH_TLS = { http: 'https', https: 'https', grpc: 'grpcs', grpcs: 'grpcs' } as const;
 
-export function routeOptions(annotations: Annotations, hasTls: boolean): RouteOptions {
-  const permanent = value(annotations, 'permanent-redirect');
-  const temporary = value(annotations, 'temporal-redirect');
-  const location = temporary ?? permanent;
-  const permanentCode = wholeNumber(value(annotations, 'permanent-redirect-code')) ?? 301;
+/** `path` is that of the rule, and `hasTls` says whether its host has a certificate. */
+export function routeOptions(ingress: AnyIngress, path: string, hasTls: boolean): RouteOptions {
+  const { annotations = {} } = ingress.metadata;
+  const nginx = isNginx(ingress);
+  const redirect = redirectOf(annotations, nginx);
+  const wantsTls =
+    flag(annotations, 'force-ssl-redirect') === true ||
+    (hasTls && flag(annotations, 'ssl-redirect') !== false);
+  const protocol = PROTOCOLS[value(annotations, 'backend-protocol')?.toUpperCase() ?? 'HTTP'] ?? 'http';
   return {
-    protocol: PROTOCOLS[value(annotations, 'backend-protocol')?.toUpperCase() ?? 'HTTP'] ?? 'http',
-    redirectsToTls:
-      flag(annotations, 'force-ssl-redirect') === true ||
-      (hasTls && flag(annotations, 'ssl-redirect') !== false),
+    isNginx: nginx,
+    protocol: isPassthrough(annotations) ? WITH_TLS[protocol] : protocol,
+    redirectsToTls: wantsTls && !(nginx && (redirect !== undefined || isAcmePath(path))),
+    dropsSlash: nginx && flag(annotations, 'preserve-trailing-slash') !== true,
     rewriteTarget: value(annotations, 'rewrite-target'),
-    redirect:
-      location === undefined ? undefined : { location, code: temporary === undefined ? permanentCode : 302 },
-    affinityCookie:
-      value(annotations, 'affinity') === 'cookie'
-        ? (value(annotations, 'session-cookie-name') ?? 'INGRESSCOOKIE')
-        : undefined,
+    redirect,
+    affinity: affinityOf(annotations, nginx ? path : '/'),
     upstreamHost: value(annotations, 'upstream-vhost'),
     readTimeoutMs: (wholeNumber(value(annotations, 'proxy-read-timeout')) ?? READ_TIMEOUT_S) * 1000,
     bodyBytesMax: size(value(annotations, 'proxy-body-size')) ?? MEBI,
+    cors: corsOf(annotations),
+  };
+}
+
+export function isPassthrough(annotations: Annotations): boolean {
+  return flag(annotations, 'ssl-passthrough') === true;
+}
+
+/** ingress-nginx exempts this path from authentication and from the redirect to HTTPS, so that certificates can be issued. */
+export function isAcmePath(path: string): boolean {
+  return path.startsWith('/.well-known/acme-challenge');
+}
+
+function redirectOf(annotations: Annotations, nginx: boolean): RouteOptions['redirect'] {
+  const temporary = value(annotations, 'temporal-redirect');
+  if (temporary !== undefined) return { location: temporary, code: 302 };
+
+  const location = value(annotations, 'permanent-redirect');
+  const code = wholeNumber(value(annotations, 'permanent-redirect-code')) ?? 301;
+  return location === undefined
+    ? undefined
+    : { location, code: nginx && (code < 300 || code > 308) ? 301 : code };
+}
+
+function affinityOf(annotations: Annotations, path: string): Affinity | undefined {
+  if (value(annotations, 'affinity') !== 'cookie') return undefined;
+  const setting = (name: string) => value(annotations, `session-cookie-${name}`);
+  const attributes = Object.entries({
+    'Max-Age': wholeNumber(setting('max-age')),
+    Domain: setting('domain'),
+    Path: setting('path') ?? path,
+    SameSite: setting('samesite'),
+  });
+  return {
+    cookie: setting('name') ?? 'INGRESSCOOKIE',
+    attributes: attributes.flatMap(([name, text]) => (text === undefined ? [] : `${name}=${text}`)),
+    expiresInSeconds: wholeNumber(setting('expires')),
+    isSecure: flag(annotations, 'session-cookie-secure') === true,
   };
 }
 
@@ -51,12 +98,9 @@ export function corsOf(annotations: Annotations): Cors | undefined {
   };
 }
 
-/** The name of the ConfigMap with headers to add to every response. */
-export function customHeadersFrom(annotations: Annotations): string | undefined {
-  return value(annotations, 'custom-headers');
-}
-
-export function canaryRule(annotations: Annotations): Omit<Canary, 'upstream'> {
+export function canaryRule(ingress: AnyIngress): Omit<Canary, 'upstream'> {
+  const { annotations = {} } = ingress.metadata;
+  const total = wholeNumber(value(annotations, 'canary-weight-total')) ?? 100;
   const pattern = value(annotations, 'canary-by-header-pattern');
   return {
     header: value(annotations, 'canary-by-header')?.toLowerCase(),
@@ -64,13 +108,14 @@ export function canaryRule(annotations: Annotations): Omit<Canary, 'upstream'> {
     headerPattern: pattern === undefined ? undefined : pathPattern(pattern, ''),
     cookie: value(annotations, 'canary-by-cookie'),
     weight: wholeNumber(value(annotations, 'canary-weight')) ?? 0,
-    weightTotal: wholeNumber(value(annotations, 'canary-weight-total')) ?? 100,
+    weightTotal: isNginx(ingress) ? Math.max(100, total) : total,
+    isSticky: value(annotations, 'affinity-canary-behavior') !== 'legacy',
   };
 }
 
 /** Parses `8m`, `512k`, `1g` or bytes. 0 means no limit. */
 function size(text: string | undefined): number | undefined {
-  const match = /^(\d{1,9})([kmg]?)$/i.exec(text ?? '');
+  const match = /^(\d+)([kmg]?)$/i.exec(text ?? '');
   if (match === null) return undefined;
   const bytes =
     Number(match[1]) * { '': 1, k: 1024, m: MEBI, g: 1024 * MEBI }[(match[2] ?? '').toLowerCase() as 'k'];

@@ -1,30 +1,32 @@
-import { type ConfigMap, type Ingress, type IngressClass, objectKey, type Secret } from '@kubelab/api';
+import { type IngressClass, objectKey } from '@kubelab/api';
 import { BUILT_IN_ADDRESS } from '@kubelab/api/addons';
 import {
+  type AnyIngress,
   byAge,
   classNameOf,
   hostSettings,
   isCanary,
+  isCatchAll,
   isNginx,
   isOurs,
   pathPattern,
-  unservableResource,
+  type Referenced,
   value,
 } from '@kubelab/api/ingress';
 import type { DeepReadonly } from '@kubelab/client';
-import { accessOf, CLOSED } from './access.ts';
-import { canaryRule, corsOf, customHeadersFrom, routeOptions } from './annotations.ts';
-import type { Canary, PathMatch, Route, RouteOptions, RouteTable, Upstream } from './routes.ts';
-import { type ServiceSources, targetsOf } from './services.ts';
+import { CLOSED } from './access.ts';
+import { isPassthrough } from './annotations.ts';
+import { Canaries } from './canaries.ts';
+import { redirectRoute, ROOT, routeOf } from './route.ts';
+import type { PathMatch, Route, RouteTable, Upstream } from './routes.ts';
+import type { ServiceSources } from './services.ts';
 
 /** The `spec.controller` value of the IngressClasses that this controller serves. */
 export const CONTROLLER = 'kubelab.io/ingress';
 
-export interface RouteSources extends ServiceSources {
-  readonly ingresses: readonly DeepReadonly<Ingress>[];
+export interface RouteSources extends ServiceSources, Referenced {
+  readonly ingresses: readonly AnyIngress[];
   readonly classes: readonly DeepReadonly<IngressClass>[];
-  secret?(key: string): DeepReadonly<Secret> | undefined;
-  configMap?(key: string): DeepReadonly<ConfigMap> | undefined;
 }
 
 /**
@@ -33,165 +35,147 @@ export interface RouteSources extends ServiceSources {
  *   ROUTE-1  the result does not depend on the order of the input: if two rules have the same path, the older Ingress is used
  *   ROUTE-2  longer paths come first, and exact ones before prefixes of the same length
  *   ROUTE-3  an unsupported access control setting fails closed: every request that it might have denied is rejected
+ *   ROUTE-4  for the class `nginx`, each host is a server of its own: its requests never reach that class's routes for other hosts
  */
 export function compileRoutes(sources: RouteSources): RouteTable {
   const ours = sources.ingresses.filter((ingress) => isOurs(ingress, sources.classes)).toSorted(byAge);
-  const hosts = new Map<string, Route[]>();
-  const canaries = canariesOf(ours, sources);
+  const main = ours.filter(({ metadata }) => !isCanary(metadata.annotations ?? {}));
+  const canaries = new Canaries(ours, sources);
   const { regexHosts, closedHosts } = hostSettings(ours);
+  const hasTls = tlsRule(main);
+  const hasCatchAll = main.some(isCatchAll);
+  const hosts = new Map<string, Route[]>();
+  const servers = new Map<string, Route>();
+  const appRoots = new Map<string, Route>();
+  const passedHosts = new Set<string>();
   let fallback: Route | undefined;
 
-  for (const ingress of ours) {
-    const annotations = ingress.metadata.annotations ?? {};
-    if (isCanary(annotations)) continue;
-    const id = objectKey(ingress);
-    const namespace = ingress.metadata.namespace ?? '';
-    const shared = sharedOptions(ingress, sources);
-    const optionsFor = (hasTls: boolean, { resource }: Backend) => ({
-      ...routeOptions(annotations, hasTls),
-      ...shared,
-      ...(resource === undefined ? {} : { unservable: unservableResource(resource) }),
-    });
-    const reachable = (backend: Backend) => {
-      const upstream = upstreamOf(sources, namespace, backend);
-      // The fallback Service, used while the backend has no endpoints.
-      const other = value(annotations, 'default-backend');
-      return upstream.targets.length > 0 || other === undefined
-        ? upstream
-        : firstPortOf(sources, `${namespace}/${other}`);
-    };
-    const tlsHosts = new Set((ingress.spec.tls ?? []).flatMap(({ hosts: names }) => names ?? []));
-    for (const { host = '', http } of ingress.spec.rules ?? []) {
+  for (const ingress of main) {
+    const { annotations = {} } = ingress.metadata;
+    const { rules = [], defaultBackend } = ingress.spec;
+    const appRoot = value(annotations, 'app-root');
+
+    for (const { host = '', http } of rules) {
+      const place = { ingress, sources, hasTls: hasTls(ingress, host) };
+      const routes = hosts.get(host) ?? [];
+      hosts.set(host, routes);
+      if (isNginx(ingress) && host !== '' && !servers.has(host))
+        servers.set(host, routeOf(place, ROOT, defaultBackend));
+      if (isPassthrough(annotations)) passedHosts.add(host);
+      if (appRoot !== undefined && /^\/./.test(appRoot) && !appRoots.has(host))
+        appRoots.set(host, redirectRoute(objectKey(ingress), '/', 302, appRoot, isNginx(ingress)));
+
       for (const { path = '/', pathType, backend } of http?.paths ?? []) {
-        const match = pathMatch(path, pathType, regexHosts.has(host), isNginx(ingress));
-        if (match === undefined) {
-          // The path is invalid. If it has access control, block all requests for its host. Otherwise requests for this path would match a
-          // shorter path, which may be unprotected.
-          if (shared.access !== undefined) closedHosts.add(host);
-          continue;
-        }
-        const canary = canaries.get(placeKey(host, path));
-        const route: Route = {
-          ingress: id,
-          path: match,
-          upstream: reachable(backend),
-          canary: canary?.isGuarded === true && shared.access === undefined ? undefined : canary,
-          options: optionsFor(isCovered(host, tlsHosts), backend),
-        };
-        const known = hosts.get(host.toLowerCase());
-        if (known === undefined) hosts.set(host.toLowerCase(), [route]);
-        else known.push(route);
+        if (hasCatchAll && isNginx(ingress) && host === '' && path === '/' && pathType !== 'Exact') continue;
+        const match = pathMatch(path, pathType, regexHosts.has(host));
+        const route = routeOf(place, match ?? ROOT, backend);
+        if (match !== undefined) routes.push(canaries.addTo(route, { host, path, pathType }));
+        // Requests for an invalid path would match a shorter path, which may be unprotected.
+        else if (route.options.access !== undefined) closedHosts.add(host);
       }
     }
-    if (ingress.spec.defaultBackend !== undefined) {
-      fallback ??= {
-        ingress: id,
-        path: { type: 'prefix', path: '/' },
-        upstream: reachable(ingress.spec.defaultBackend),
-        options: optionsFor(false, ingress.spec.defaultBackend),
-      };
-    }
+
+    if (defaultBackend !== undefined && (isCatchAll(ingress) || !isNginx(ingress)))
+      fallback ??= canaries.addTo(fallbackOf(ingress, sources), undefined);
   }
-  const closed = (route: Route): Route => ({ ...route, options: { ...route.options, access: CLOSED } });
-  for (const [host, routes] of hosts)
-    hosts.set(host, inOrder(closedHosts.has(host) ? routes.map(closed) : routes));
+
+  const passthrough = new Map<string, Upstream>();
+  for (const [host, own] of hosts) {
+    const finish = (route: Route): Route =>
+      closedHosts.has(host)
+        ? { ...route, options: { ...route.options, access: CLOSED } }
+        : canaries.share(route);
+    const routes = inOrder([...own.map(finish), ...slashRedirects(own)]);
+    const server = servers.get(host);
+    if (server !== undefined) servers.set(host, finish(server));
+    const appRoot = appRoots.get(host);
+    hosts.set(host, appRoot === undefined ? routes : [appRoot, ...routes]);
+
+    const passed = passedHosts.has(host)
+      ? passthroughOf([...routes, servers.get(host) ?? []].flat())
+      : undefined;
+    if (passed !== undefined && host !== '') passthrough.set(host, passed);
+  }
+
   const anyHost = hosts.get('') ?? [];
   hosts.delete('');
-  return { hosts, anyHost, fallback };
+  return { hosts, anyHost, fallback, servers, passthrough };
+}
+
+/**
+ * Returns a function that says whether a rule's host has a certificate. In ingress-nginx, any `tls` entry gives
+ * one to all hosts of its Ingress, if only the default one, and it counts for every Ingress of those hosts.
+ */
+function tlsRule(ingresses: readonly AnyIngress[]): (ingress: AnyIngress, host: string) => boolean {
+  const hostsOf = (ingress: AnyIngress) => {
+    const { tls = [], rules = [] } = ingress.spec;
+    if (isNginx(ingress)) return tls.length === 0 ? [] : rules.flatMap(({ host }) => host || []);
+    return tls.flatMap(({ hosts }) => hosts ?? []);
+  };
+  const all = new Set(ingresses.flatMap(hostsOf));
+
+  return (ingress, host) => {
+    const secure = isNginx(ingress) ? all : new Set(hostsOf(ingress));
+    return secure.has(host) || secure.has(wildcardOf(host));
+  };
+}
+
+function fallbackOf(ingress: AnyIngress, sources: RouteSources): Route {
+  const route = routeOf({ ingress, sources, hasTls: false }, ROOT, ingress.spec.defaultBackend);
+  if (!isNginx(ingress)) return route;
+
+  const ignored = { redirect: undefined, redirectsToTls: false, rewriteTarget: undefined };
+  return { ...route, options: { ...route.options, ...ignored } };
+}
+
+/** If there is a rule for `/docs/` but none for `/docs`, nginx redirects `/docs` to it. */
+function slashRedirects(routes: readonly Route[]): Route[] {
+  const paths = new Set(routes.map(({ path }) => path.path));
+  return routes.flatMap(({ ingress, path: { type, path }, options }) =>
+    options.isNginx === true && type !== 'regex' && /.\/$/.test(path) && !paths.has(path.slice(0, -1))
+      ? redirectRoute(ingress, path.slice(0, -1), 301, `${path}$is_args$args`, true)
+      : [],
+  );
+}
+
+/** Returns the backend of a host's path `/`. ROUTE-3: there is none if access control needs to see the requests. */
+function passthroughOf(routes: readonly Route[]): Upstream | undefined {
+  if (routes.some(({ options }) => options.access !== undefined)) return undefined;
+  return routes.find(({ path, options }) => path.path === '/' && options.isUnmatched !== true)?.upstream;
 }
 
 /** Returns the address in an annotation of the Ingress's class. minikube's add-on sets this annotation. */
 export function classAddressOf(
-  ingress: DeepReadonly<Ingress>,
+  ingress: AnyIngress,
   classes: readonly DeepReadonly<IngressClass>[],
 ): string | undefined {
   const found = classes.find(({ metadata }) => metadata.name === classNameOf(ingress));
   return found?.metadata.annotations?.[BUILT_IN_ADDRESS] || undefined;
 }
 
-/**
- * Collects the backends of canary Ingresses. `isGuarded` marks a canary that has its own access control annotations. Such a canary only
- * receives requests if the main Ingress also has access control.
- */
-function canariesOf(ingresses: readonly DeepReadonly<Ingress>[], sources: RouteSources) {
-  const found = new Map<string, Canary & { readonly isGuarded: boolean }>();
-  for (const ingress of ingresses) {
-    const annotations = ingress.metadata.annotations ?? {};
-    if (!isCanary(annotations)) continue;
-    const isGuarded = accessOf(annotations, '', () => undefined) !== undefined;
-    for (const { host = '', http } of ingress.spec.rules ?? []) {
-      for (const { path = '/', backend } of http?.paths ?? []) {
-        const upstream = upstreamOf(sources, ingress.metadata.namespace ?? '', backend);
-        const key = placeKey(host, path);
-        if (!found.has(key)) found.set(key, { ...canaryRule(annotations), upstream, isGuarded });
-      }
-    }
-  }
-  return found;
-}
+function pathMatch(path: string, pathType: string, isRegex: boolean): PathMatch | undefined {
+  if (!isRegex) return { type: pathType === 'Exact' ? 'exact' : 'prefix', path };
 
-type Backend = DeepReadonly<NonNullable<Ingress['spec']['defaultBackend']>>;
-
-function sharedOptions(
-  { metadata }: DeepReadonly<Ingress>,
-  sources: RouteSources,
-): Pick<RouteOptions, 'access' | 'cors' | 'responseHeaders'> {
-  const { annotations = {}, namespace = '' } = metadata;
-  const name = customHeadersFrom(annotations);
-  const headers =
-    name === undefined ? undefined : sources.configMap?.(name.includes('/') ? name : `${namespace}/${name}`);
-  return {
-    access: accessOf(annotations, namespace, (key) => sources.secret?.(key)),
-    cors: corsOf(annotations),
-    responseHeaders: headers?.data,
-  };
-}
-
-/** Returns the upstream for the Service's first port, which is the port that ingress-nginx uses for a default backend. */
-function firstPortOf(sources: RouteSources, key: string): Upstream {
-  const port = sources.service(key)?.spec.ports?.[0]?.port;
-  return { id: `${key}:${port}`, targets: targetsOf(sources, key, port) };
-}
-
-function upstreamOf(sources: RouteSources, namespace: string, { service: named }: Backend): Upstream {
-  const key = `${namespace}/${named?.name ?? ''}`;
-  const wanted = named?.port?.name ?? named?.port?.number;
-  return { id: `${key}:${wanted}`, targets: targetsOf(sources, key, wanted) };
-}
-
-function pathMatch(
-  path: string,
-  pathType: string,
-  isRegex: boolean,
-  isNginx: boolean,
-): PathMatch | undefined {
-  if (isRegex) {
-    const pattern = pathPattern(`^${path}`, 'i');
-    return pattern === undefined ? undefined : { type: 'regex', path, pattern };
-  }
-
-  // ingress-nginx compares such a path as a string, so `/ind` also matches `/index.html`.
-  if (isNginx && pathType === 'ImplementationSpecific' && /[^/]$/.test(path))
-    return { type: 'regex', path, pattern: new RegExp(`^${RegExp.escape(path)}`) };
-  return pathType === 'Exact' ? { type: 'exact', path } : { type: 'prefix', path };
+  const pattern = pathPattern(`^${path}`, 'i');
+  return pattern === undefined ? undefined : { type: 'regex', path, pattern };
 }
 
 function inOrder(routes: readonly Route[]): Route[] {
   const isExact = ({ path }: Route) => Number(path.type === 'exact');
+  // ingress-nginx tries regular expressions of the same length in descending order.
+  const text = ({ path, options }: Route) =>
+    options.isNginx === true && path.type === 'regex' ? path.path : '';
   // Sorting is stable, so the older Ingress stays first.
-  return routes.toSorted((a, b) => b.path.path.length - a.path.path.length || isExact(b) - isExact(a));
-}
-
-function isCovered(host: string, tlsHosts: ReadonlySet<string>): boolean {
-  return tlsHosts.has(host) || tlsHosts.has(wildcardOf(host));
+  return routes.toSorted(
+    (a, b) =>
+      b.path.path.length - a.path.path.length ||
+      isExact(b) - isExact(a) ||
+      Number(text(b) > text(a)) - Number(text(b) < text(a)),
+  );
 }
 
 /** `shop.example.org` → `*.example.org` */
 export function wildcardOf(host: string): string {
   const dot = host.indexOf('.');
   return dot < 0 ? '' : `*${host.slice(dot)}`;
-}
-
-function placeKey(host: string, path: string): string {
-  return `${host.toLowerCase()} ${path}`;
 }

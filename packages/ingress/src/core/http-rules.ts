@@ -123,3 +123,20 @@ function originMatches(allowed: string, origin: string): boolean {
   const [before, after] = [allowed.slice(0, star), allowed.slice(star + 1)];
   return origin.length > before.length + after.length && origin.startsWith(before) && origin.endsWith(after);
 }
+
+/** Returns the CORS headers of ingress-nginx. They are the same for all responses, and `*` is not replaced by the origin. */
+export function nginxCorsHeaders(cors: Cors, facts: RequestFacts): Record<string, string> | undefined {
+  const origin = cors.origins.includes('*') ? '*' : (facts.header('origin') ?? '');
+  // A wildcard stands for one DNS label.
+  const forms = [origin, origin.replace(/(?<=:\/\/)[a-z\d-]+(?=\.)/i, '*')].map((text) => text.toLowerCase());
+  if (!cors.origins.some((allowed) => forms.includes(allowed.toLowerCase()))) return undefined;
+
+  return {
+    'access-control-allow-origin': origin,
+    ...(cors.allowsCredentials ? { 'access-control-allow-credentials': 'true' } : {}),
+    ...(cors.exposed.length > 0 ? { 'access-control-expose-headers': cors.exposed.join(', ') } : {}),
+    'access-control-allow-methods': cors.methods.join(', '),
+    'access-control-allow-headers': cors.headers.join(','),
+    'access-control-max-age': String(cors.maxAgeSeconds),
+  };
+}

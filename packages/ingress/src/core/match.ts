@@ -1,3 +1,4 @@
+import { staysWith } from './affinity.ts';
 import { wildcardOf } from './compile.ts';
 import type { Canary, PathMatch, Route, RouteTable, Upstream } from './routes.ts';
 
@@ -17,12 +18,25 @@ export interface RequestFacts {
  */
 export function chooseRoute(table: RouteTable, { host, path: written }: RequestFacts): Route | undefined {
   const path = normalPath(written);
-  const candidates = [table.hosts.get(host), table.hosts.get(wildcardOf(host)), table.anyHost];
-  for (const routes of candidates) {
-    const found = routes?.find((route) => matchesPath(route.path, path));
+  const names = [host, wildcardOf(host), ''];
+  const server = names.find((name) => table.servers?.has(name)) ?? '';
+  const matches = ({ path: match, options: { isNginx = false } }: Route) =>
+    // nginx compares a prefix as a string, so `/docs/` does not match `/docs`.
+    matchesPath(match, path) && !(isNginx && match.type === 'prefix' && !path.startsWith(match.path));
+
+  for (const name of names) {
+    const routes = name === '' ? table.anyHost : table.hosts.get(name);
+    const found = routes?.find(
+      (route) => (name === server || route.options.isNginx !== true) && matches(route),
+    );
     if (found !== undefined) return found;
   }
-  return table.fallback;
+
+  // ROUTE-4. A default backend of the class `kubelab` serves all hosts that have none of their own.
+  const own = table.servers?.get(server);
+  const isLeftOpen =
+    own === undefined || (own.options.isUnmatched === true && table.fallback?.options.isNginx === false);
+  return isLeftOpen ? table.fallback : own;
 }
 
 /**
@@ -61,7 +75,12 @@ export function matchesPath(match: PathMatch, path: string): boolean {
 export function chooseUpstream(route: Route, request: RequestFacts, dice: number): Upstream {
   const { canary } = route;
   if (canary === undefined || canary.upstream.targets.length === 0) return route.upstream;
-  return isForCanary(canary, request, dice) ? canary.upstream : route.upstream;
+  if (route.upstream.targets.length === 0) {
+    if (route.options.isNginx === true) return route.upstream;
+  } else if (staysWith(route, route.upstream, request)) return route.upstream;
+
+  const isSticking = canary.isSticky && staysWith(route, canary.upstream, request);
+  return isSticking || isForCanary(canary, request, dice) ? canary.upstream : route.upstream;
 }
 
 // #region canary
@@ -88,5 +107,11 @@ export function rewritePath(route: Route, path: string, query: string): string {
   if (target === undefined || target === route.path.path) return path + query;
   const match = route.path.type === 'regex' ? route.path.pattern.exec(normalPath(path)) : undefined;
   const rewritten = target.replace(/\$(\d)/g, (_, group: string) => match?.[Number(group)] ?? '');
-  return (rewritten.startsWith('/') ? rewritten : `/${rewritten}`) + query;
+  const rest = rewritten.includes('?') ? query.replace('?', '&') : query;
+  return (rewritten.startsWith('/') || isRedirectTarget(route) ? rewritten : `/${rewritten}`) + rest;
+}
+
+/** nginx redirects the client if the rewrite target is a whole URL. */
+export function isRedirectTarget({ options }: Route): boolean {
+  return options.isNginx === true && /^https?:\/\//.test(options.rewriteTarget ?? '');
 }

@@ -1,6 +1,6 @@
 /** Describes what the controller would do with a GET request that has no special headers. */
 import type { RoutePrediction, RouteQuestion } from '@kubelab/api/route-prediction';
-import { chooseUpstream, type RequestFacts } from './match.ts';
+import { chooseUpstream, isRedirectTarget, type RequestFacts } from './match.ts';
 import type { Route, WeightedBackend } from './routes.ts';
 
 export async function listAt<T>({ read }: RouteQuestion, path: string): Promise<T[]> {
@@ -67,13 +67,14 @@ export function describeRoute(route: Route, url: URL): RoutePrediction {
   const location =
     redirectsToTls && url.protocol === 'http:'
       ? 'HTTPS'
-      : (redirect?.location ?? (route.http?.redirect && 'another URL'));
+      : (redirect?.location.replace('$scheme://$http_host', '').replace('$is_args$args', '') ??
+        (route.http?.redirect !== undefined || isRedirectTarget(route) ? 'another URL' : undefined));
   if (location !== undefined)
     return { status: 'unknown', text: `${rule} redirects to ${location}. Ask again with that URL.` };
   if (access?.isClosed === true)
     return failure(
-      `${rule} responds with 503, because an access control annotation is not supported.`,
-      "Remove the annotation that the Ingress's events name.",
+      `${rule} responds with 503, because an access control annotation is not supported or refers to a missing object.`,
+      "Correct the annotation that the Ingress's events name.",
     );
   if (unservable !== undefined)
     return failure(`${rule} responds with 501. ${unservable}.`, 'Use a Service as the backend.');
@@ -81,7 +82,8 @@ export function describeRoute(route: Route, url: URL): RoutePrediction {
     route.http === undefined
       ? [...new Set([0, 1 - Number.EPSILON].map((dice) => chooseUpstream(route, factsOfUrl(url), dice)))]
       : usedBackends(route.http.backends);
-  return (access?.allowed ?? access?.denied ?? access?.basic ?? clientAuthorities) === undefined
+  return (access?.allowed ?? access?.denied ?? access?.basic ?? access?.external ?? clientAuthorities) ===
+    undefined
     ? { status: 'ok', text: `${rule} matches.`, backends }
     : {
         status: 'unknown',

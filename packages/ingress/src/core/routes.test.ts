@@ -142,26 +142,6 @@ suite('routes', () => {
     assert.equal(choose({ 'cookie:new': 'always' }, 0.5), 'default/new:80');
   });
 
-  test('an ImplementationSpecific path is a string prefix for the class nginx, and otherwise like Prefix', () => {
-    const matches = (className: string, path: string, requested: string) => {
-      const table = compile([ingress('i', 'x', [[path, 'ImplementationSpecific', 'a']], { className })]);
-      return chooseRoute(table, request('x', requested)) !== undefined;
-    };
-
-    for (const [path, requested, nginx, own] of [
-      ['/ind', '/index.html', true, false],
-      ['/ind', '/ind/ex', true, true],
-      ['/ind', '/INDEX', false, false],
-      ['/ind/', '/index.html', false, false],
-      ['/a.(b', '/a.(bc', true, false],
-      ['/a.b', '/a-b', false, false],
-    ] as const)
-      assert.deepEqual(
-        [matches('nginx', path, requested), matches('kubelab', path, requested)],
-        [nginx, own],
-      );
-  });
-
   test('a rewrite uses the capture groups of a regex path', () => {
     const annotations = { [`${PREFIX}rewrite-target`]: '/$2' };
     const rewriting = ingress('r', 'x', [['/old(/|$)(.*)', 'ImplementationSpecific', 'a']], { annotations });
@@ -224,7 +204,7 @@ suite('unsupported settings', () => {
       { 'auth-type': 'digest', 'auth-secret': 'users' },
       { 'auth-secret': 'users' },
       { 'auth-secret-type': 'file', 'auth-type': 'basic' },
-      { 'auth-url': 'http://login.test/check' },
+      { 'auth-url': 'login.test/check' },
       { 'denylist-source-range': '10.0.0.0/8 192.0.2.0/24' },
       { 'allowlist-source-range': '10.0.0.0/' },
       { 'allow-list-source-range': '10.0.0.0/8' },
@@ -243,7 +223,7 @@ suite('unsupported settings', () => {
 
   test('an Ingress is still served if its unsupported annotations do not affect access control', () => {
     const names =
-      'app-root server-alias from-to-www-redirect ssl-passthrough satisfy mirror-target upstream-hash-by x-forwarded-prefix unheard-of';
+      'app-root server-alias from-to-www-redirect satisfy mirror-target upstream-hash-by x-forwarded-prefix unheard-of';
     const cases = [
       ...names.split(' ').map((name) => ({ [name]: 'true' })),
       { 'proxy-ssl-verify': 'off' },

@@ -8,6 +8,10 @@ export interface RouteTable {
   readonly anyHost: readonly Route[];
   /** The default backend for requests that match no rule. */
   readonly fallback: Route | undefined;
+  /** The hosts of the class `nginx`, each with the route for the requests that match none of its paths. */
+  readonly servers?: ReadonlyMap<string, Route>;
+  /** The hosts whose TLS connections are forwarded without being decrypted. */
+  readonly passthrough?: ReadonlyMap<string, Upstream>;
 }
 
 export interface Route {
@@ -68,19 +72,27 @@ export interface Canary {
   readonly cookie?: string | undefined;
   readonly weight: number;
   readonly weightTotal: number;
+  /** False if the canary sets no affinity cookie. */
+  readonly isSticky: boolean;
 }
 
 export type BackendProtocol = 'http' | 'https' | 'grpc' | 'grpcs';
 
 export interface RouteOptions {
+  /** Whether requests are handled as in ingress-nginx, where that differs from the class `kubelab`. */
+  readonly isNginx?: boolean;
+  /** True for the route of a host's other paths, if there is no default backend. Its requests get 404. */
+  readonly isUnmatched?: boolean;
   readonly protocol: BackendProtocol;
   /** Whether plain HTTP is redirected to HTTPS. */
   readonly redirectsToTls: boolean;
+  /** Whether that redirect drops a final slash. */
+  readonly dropsSlash?: boolean;
   /** The new path. `$1` is the first group of the path's regular expression. */
   readonly rewriteTarget?: string | undefined;
+  /** The location may contain variables. */
   readonly redirect?: { readonly location: string; readonly code: number } | undefined;
-  /** The name of the session affinity cookie. */
-  readonly affinityCookie?: string | undefined;
+  readonly affinity?: Affinity | undefined;
   /** The Host header for the backend, which replaces the client's. */
   readonly upstreamHost?: string | undefined;
   readonly readTimeoutMs: number;
@@ -89,10 +101,20 @@ export interface RouteOptions {
   /** If set, the client must have presented a certificate that the TLS handshake verified against these CAs. */
   readonly clientAuthorities?: string | undefined;
   readonly cors?: Cors | undefined;
-  /** Headers to set on every response. */
+  readonly requestHeaders?: readonly HeaderChange[];
+  /** Headers to set on every response, with names in lower case. */
   readonly responseHeaders?: Readonly<Record<string, string>> | undefined;
   /** If set, requests get a 501 response with this reason. */
   readonly unservable?: string | undefined;
+}
+
+/** The cookie that keeps a client with one pod. */
+export interface Affinity {
+  readonly cookie: string;
+  /** Such as `Path=/` */
+  readonly attributes: readonly string[];
+  readonly expiresInSeconds?: number | undefined;
+  readonly isSecure?: boolean;
 }
 
 /** The clients that may use a route, and their limits. */
@@ -103,6 +125,7 @@ export interface Access {
   readonly allowed?: readonly string[] | undefined;
   readonly denied?: readonly string[] | undefined;
   readonly basic?: BasicAuthentication | undefined;
+  readonly external?: ExternalAuthentication | undefined;
   readonly rates: readonly Rate[];
   /** The maximum number of concurrent connections from one address. */
   readonly connectionsMax?: number | undefined;
@@ -114,6 +137,17 @@ export interface BasicAuthentication {
   readonly realm: string;
   /** Password hashes by user name. Undefined if the Secret is missing, in which case all requests are rejected. */
   readonly users: ReadonlyMap<string, string> | undefined;
+}
+
+/** A server that is asked whether to admit each request. The URLs may contain variables. */
+export interface ExternalAuthentication {
+  readonly url: string;
+  /** Undefined if the URL's host depends on the request. */
+  readonly targets: readonly Target[] | undefined;
+  /** Where a client is redirected to if the server responds with 401. */
+  readonly signIn: string | undefined;
+  /** The headers of the server's response that the backend gets, in lower case. */
+  readonly headers: readonly string[];
 }
 
 /** A limit on the request rate of one client address. */

@@ -49,7 +49,11 @@ export function targetsOf(
   }
   const number = port?.port ?? Number(wanted ?? 80);
   if (Number.isNaN(number) || aliasCount === ALIASES_MAX) return [];
-  const host = spec.externalName ?? '';
+  return targetsAt(sources, spec.externalName ?? '', number, aliasCount);
+}
+
+/** Returns the endpoints behind a host name, which may be that of a Service. */
+export function targetsAt(sources: ServiceSources, host: string, number: number, aliasCount = 0): Target[] {
   const domain = `.${sources.place?.clusterDomain ?? DEFAULT_CLUSTER_DOMAIN}`;
   const whole = host.replace(/\.$/, '');
   const short = whole.endsWith(domain) ? whole.slice(0, -domain.length) : whole;

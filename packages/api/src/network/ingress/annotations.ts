@@ -37,3 +37,36 @@ export function pathPattern(text: string, flags: string): RegExp | undefined {
 export function wholeNumber(text: string | undefined): number | undefined {
   return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : undefined;
 }
+
+const VARIABLE = /\$([a-z_]+)/g;
+/** The variables of nginx that a URL in an annotation may contain. */
+const VARIABLES = [
+  'args',
+  'best_http_host',
+  'escaped_request_uri',
+  'host',
+  'http_host',
+  'is_args',
+  'pass_access_scheme',
+  'request_method',
+  'request_uri',
+  'scheme',
+  'uri',
+] as const;
+export type Variables = Readonly<Record<(typeof VARIABLES)[number], string>>;
+
+export function hasOnlyKnownVariables(text: string): boolean {
+  return text.matchAll(VARIABLE).every(([, name]) => VARIABLES.some((known) => known === name));
+}
+
+export function expand(text: string, variables: Partial<Variables>): string {
+  return text.replace(VARIABLE, (all, name: keyof Variables) => variables[name] ?? all);
+}
+
+/** Returns the server that `auth-url` names, or undefined if that depends on the request. */
+export function authServerOf(annotations: Annotations): { host: string; port: number } | undefined {
+  const text = value(annotations, 'auth-url') ?? '';
+  const url = URL.parse(expand(text, { request_uri: '/', uri: '/' }));
+  if (url === null || url.host.includes('$')) return undefined;
+  return { host: url.hostname, port: Number(url.port || (url.protocol === 'https:' ? 443 : 80)) };
+}

@@ -1,5 +1,5 @@
 /** Decides which controller serves an Ingress. */
-import type { Ingress, IngressClass } from '../../generated/kinds.ts';
+import type { Ingress, IngressClass, Service } from '../../generated/kinds.ts';
 import { isBuiltInClass } from '../../helpers/addons.ts';
 import type { DeepReadonly } from '../../helpers/deep-readonly.ts';
 
@@ -32,4 +32,15 @@ export function classesServing(ingress: AnyIngress, classes: readonly AnyClass[]
 /** Whether the built-in controller serves the Ingress. */
 export function isOurs(ingress: AnyIngress, classes: readonly AnyClass[]): boolean {
   return classesServing(ingress, classes).some(isBuiltInClass);
+}
+
+/** Returns the Service port that a backend means. ingress-nginx also accepts a `targetPort`. */
+export function backendPortOf(
+  ingress: AnyIngress,
+  service: DeepReadonly<Service> | undefined,
+  wanted: string | number | undefined,
+): string | number | undefined {
+  if (!isNginx(ingress) || service?.spec.type === 'ExternalName') return wanted;
+  const found = service?.spec.ports?.find((each) => [each.name, each.port, each.targetPort].includes(wanted));
+  return found === undefined || found.name === wanted ? wanted : found.port;
 }

@@ -3,4 +3,5 @@ export * from './annotations.ts';
 export * from './class.ts';
 export * from './conflicts.ts';
 export * from './notices.ts';
+export * from './references.ts';
 export * from './unsupported.ts';

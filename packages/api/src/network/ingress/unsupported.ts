@@ -1,6 +1,14 @@
 /** Finds unsupported annotations. If one of them might restrict access, the Ingress fails closed. */
 import { parseIp, parseNetwork, splitList } from '@kubelab/component-base/ip';
-import { type Annotations, isCanary, PREFIX, value, wholeNumber } from './annotations.ts';
+import {
+  type Annotations,
+  hasOnlyKnownVariables,
+  isCanary,
+  pathPattern,
+  PREFIX,
+  value,
+  wholeNumber,
+} from './annotations.ts';
 
 export interface Unsupported {
   /** The full name of the annotation. */
@@ -18,27 +26,56 @@ const isNumber = (text: string) => wholeNumber(text) !== undefined;
 const isRanges = (text: string) =>
   splitList(text).every((range) => (parseNetwork(range.trim()) ?? parseIp(range.trim())) !== undefined);
 
-const CANARY = new Set(
-  words(`canary canary-weight canary-weight-total canary-by-header canary-by-header-value canary-by-header-pattern
-    canary-by-cookie`),
-);
-const SUPPORTED = new Set(
-  words(`rewrite-target use-regex ssl-redirect force-ssl-redirect permanent-redirect permanent-redirect-code temporal-redirect
-    affinity session-cookie-name backend-protocol upstream-vhost proxy-read-timeout proxy-body-size auth-realm enable-cors
-    cors-allow-origin cors-allow-credentials cors-allow-methods cors-allow-headers cors-expose-headers cors-max-age
-    custom-headers default-backend`),
-);
-/** The supported access control annotations, each with a check of its value. */
-const ACCESS = new Map<string, (text: string, all: Annotations) => boolean>([
-  ['auth-type', (text) => text.toLowerCase() === 'basic'],
-  ['auth-secret', (_, all) => value(all, 'auth-type') !== undefined],
-  ['auth-secret-type', (text) => text === 'auth-file' || text === 'auth-map'],
-  ...words(
-    'allowlist-source-range whitelist-source-range denylist-source-range limit-allowlist limit-whitelist',
-  ).map((name) => [name, isRanges] as const),
-  ...words('limit-rps limit-rpm limit-connections limit-burst-multiplier').map(
-    (name) => [name, isNumber] as const,
+const isFlag = (text: string) => /^([01tf]|true|false)$/i.test(text);
+const isUrl = (text: string) => /^(https?|\$scheme):\/\/[!-~]+$/.test(text) && hasOnlyKnownVariables(text);
+const matches = (pattern: RegExp) => (text: string) => pattern.test(text);
+
+type Check = (text: string, all: Annotations) => boolean;
+const each = (names: string, check: Check) => words(names).map((name) => [name, check] as const);
+
+/** The annotations that a canary uses, each with a check of its value. */
+const CANARY = new Map([
+  ...each('canary', isFlag),
+  ...each('canary-weight canary-weight-total', isNumber),
+  ...each('canary-by-header canary-by-header-value canary-by-cookie', () => true),
+  ...each('canary-by-header-pattern', (text) => pathPattern(text, '') !== undefined),
+  ...each('affinity-canary-behavior', matches(/^(sticky|legacy)$/)),
+]);
+const SUPPORTED = new Map([
+  ...each(
+    `use-regex ssl-redirect force-ssl-redirect preserve-trailing-slash ssl-passthrough enable-cors
+      cors-allow-credentials session-cookie-secure`,
+    isFlag,
   ),
+  ...each(
+    'permanent-redirect-code proxy-read-timeout cors-max-age session-cookie-max-age session-cookie-expires',
+    isNumber,
+  ),
+  ...each(
+    `upstream-vhost auth-realm cors-allow-origin cors-allow-methods cors-allow-headers cors-expose-headers custom-headers
+      default-backend session-cookie-name session-cookie-path session-cookie-domain`,
+    () => true,
+  ),
+  ...each('permanent-redirect temporal-redirect auth-signin', hasOnlyKnownVariables),
+  ...each('rewrite-target', (text) => !/\$[a-z{]/.test(text)),
+  ...each('app-root', matches(/^\/./)),
+  ...each('affinity', matches(/^cookie$/)),
+  ...each('session-cookie-samesite', matches(/^(none|lax|strict)$/i)),
+  ...each('backend-protocol', matches(/^(http|grpc)s?$/i)),
+  ...each('proxy-body-size', matches(/^\d+[kmg]?$/i)),
+]);
+/** The supported access control annotations, each with a check of its value. */
+const ACCESS = new Map([
+  ...each('auth-type', matches(/^basic$/i)),
+  ...each('auth-secret', (_, all) => value(all, 'auth-type') !== undefined),
+  ...each('auth-secret-type', matches(/^auth-(file|map)$/)),
+  ...each('auth-url', isUrl),
+  ...each('auth-response-headers', matches(/^[\w, -]+$/)),
+  ...each(
+    'allowlist-source-range whitelist-source-range denylist-source-range limit-allowlist limit-whitelist',
+    isRanges,
+  ),
+  ...each('limit-rps limit-rpm limit-connections limit-burst-multiplier', isNumber),
 ]);
 
 /** The annotation prefixes of ingress controllers. Annotations of other tools, such as cert-manager's, are ignored. */
@@ -62,11 +99,16 @@ export function unsupportedIn(annotations: Annotations): Unsupported[] {
     const short = name.slice(name.indexOf('/') + 1);
     const report = (problem: string, closes: Unsupported['closes']) => [{ name, problem, closes }];
     if (name.startsWith(PREFIX)) {
-      const isUnderstood = ACCESS.get(short)?.(text, annotations);
-      if (isUnderstood === false)
-        return report(`has the unsupported value ${JSON.stringify(text.slice(0, 100))}`, 'paths');
+      const isUnderstood = (ACCESS.get(short) ?? SUPPORTED.get(short) ?? CANARY.get(short))?.(
+        text,
+        annotations,
+      );
+      if (isUnderstood === false) {
+        const problem = `has the unsupported value ${JSON.stringify(text.slice(0, 100))}`;
+        return report(problem, ACCESS.has(short) ? 'paths' : 'nothing');
+      }
       if (CANARY.has(short)) return [];
-      if (isUnderstood === true || SUPPORTED.has(short))
+      if (isUnderstood === true)
         return isCanary(annotations)
           ? report('has no effect on a canary, which uses the settings of the main Ingress', 'nothing')
           : [];
@@ -82,5 +124,5 @@ function isGuard(name: string, text: string, annotations: Annotations): boolean 
   if (name.startsWith('auth-tls-')) return value(annotations, 'auth-tls-verify-client') !== 'off';
   if (!name.includes('snippet')) return true;
   const directives = text.replace(/"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|(?<!\S)#.*/g, '').split(/[;{}]/);
-  return directives.some((each) => each.trim() !== '' && !HARMLESS_DIRECTIVE.test(each.trim()));
+  return directives.some((one) => one.trim() !== '' && !HARMLESS_DIRECTIVE.test(one.trim()));
 }

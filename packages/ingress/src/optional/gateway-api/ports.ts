@@ -3,6 +3,7 @@ import { splitList } from '@kubelab/component-base/ip';
 import { pickBackend } from '../../core/http-rules.ts';
 import type { RequestFacts } from '../../core/match.ts';
 import type { Route, Target } from '../../core/routes.ts';
+import { forwardStream } from '../../forward-stream.ts';
 import { HTTPS_LISTENER, isIngressPort, type Listener } from '../../listener.ts';
 import { PortFront } from '../../port-front.ts';
 import { type OpenPort, PortSet } from '../../port-set.ts';
@@ -10,7 +11,7 @@ import type { IngressServer, ServerPart } from '../../server.ts';
 import type { ServedListener } from './core/served-listener.ts';
 import { type Candidate, candidatesFor, chooseGatewayRoute, streamBackends } from './core/match.ts';
 import { portKey, type ServedPort } from './core/node-ports.ts';
-import { forwardStream, UdpForwarder } from './stream-forward.ts';
+import { UdpForwarder } from './udp-forward.ts';
 import { TlsPort } from './tls-port.ts';
 
 /** Serves the listeners of Gateways. The nodes' ports 80 and 443 are shared with Ingresses. This class opens any other ports itself. */

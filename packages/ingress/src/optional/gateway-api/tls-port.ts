@@ -1,13 +1,13 @@
 import type { Server, Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
+import { serverNameOf } from '../../client-hello.ts';
 import type { Target } from '../../core/routes.ts';
+import { forwardStream } from '../../forward-stream.ts';
 import type { Listener } from '../../listener.ts';
 import { sniff, handOver } from '../../port-front.ts';
 import type { IngressServer } from '../../server.ts';
-import { serverNameOf } from './client-hello.ts';
 import type { ServedListener } from './core/served-listener.ts';
 import { type Candidate, candidatesFor, isExclusive } from './core/match.ts';
-import { forwardStream } from './stream-forward.ts';
 
 interface TlsPortOptions {
   readonly server: IngressServer;
@@ -37,8 +37,10 @@ export class TlsPort {
     sniff(socket, serverNameOf, (host) => {
       const candidate = this.#choose(host);
       const listener = candidate?.listener;
+      const { isShared, server } = this.#options;
+      if (isShared && candidate?.isNamed !== true && server.passThrough(socket, host)) return;
       if (candidate === undefined) {
-        if (this.#options.isShared) handOver(socket, this.#serverFor(undefined));
+        if (isShared) handOver(socket, this.#serverFor(undefined));
         else socket.destroy();
       } else if (listener?.isClosed === true)
         socket.destroy(); // GATEWAY-3

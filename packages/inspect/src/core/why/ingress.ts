@@ -1,8 +1,10 @@
 /** Explains why an Ingress does not route requests. */
-import type { Ingress, IngressClass, Pod } from '@kubelab/api';
+import type { ConfigMap, Ingress, IngressClass, Pod, Secret, Service } from '@kubelab/api';
 import { ADDON_YIELDED, isBuiltInClass, webPortsOf } from '@kubelab/api/addons';
 import { isPodReady } from '@kubelab/api/pods';
 import {
+  authServerOf,
+  backendPortOf,
   classesServing,
   classNameOf,
   conflictNotice,
@@ -10,6 +12,8 @@ import {
   isOurs,
   type Notice,
   noticesOf,
+  referenceNotices,
+  referencesOf,
 } from '@kubelab/api/ingress';
 import { advise, change } from './changes.ts';
 import { hasEnforcerNote } from './cni-plugin.ts';
@@ -30,9 +34,9 @@ import {
   unknown,
   waitThen,
 } from './facts.ts';
-import { INGRESS_CLASSES, INGRESSES, PODS } from './kinds.ts';
+import { CONFIG_MAPS, INGRESS_CLASSES, INGRESSES, type Kind, PODS, SECRETS, SERVICES } from './kinds.ts';
 import { checkBackendPolicies } from './network-policy.ts';
-import type { Known, Lookup, Rules } from './rules.ts';
+import type { Backend, Known, Lookup, Rules } from './rules.ts';
 import { type Backends, gatherBackends } from './service.ts';
 import { checkTlsSecrets } from './tls-secret.ts';
 
@@ -77,7 +81,36 @@ async function findNotices(ingress: Ingress, classes: readonly IngressClass[], l
   const conflicts = conflictsAmong(rivals ?? []).filter(
     (each) => each.ingress.metadata.uid === ingress.metadata.uid,
   );
-  return [...noticesOf(ingress), ...conflicts.map(conflictNotice)];
+  return [...noticesOf(ingress), ...conflicts.map(conflictNotice), ...(await checkReferences(ingress, look))];
+}
+
+async function checkReferences(ingress: Ingress, look: Lookup): Promise<Notice[]> {
+  // A recording has no Secret data.
+  if (!look.isLive) return [];
+  const get = <T>(kind: Kind, key: string | undefined) => {
+    const [namespace, name] = key?.split('/') ?? [];
+    return name ? look.in(namespace).get<T>(kind, name) : undefined;
+  };
+  const keys = referencesOf(ingress);
+  const [secret, configMap] = [
+    await get<Secret>(SECRETS, keys.secret),
+    await get<ConfigMap>(CONFIG_MAPS, keys.configMap),
+  ];
+  return referenceNotices(ingress, { secret: () => secret, configMap: () => configMap });
+}
+
+/** Returns the Services that the requests go to, including that of `auth-url`. */
+async function servicesOf(ingress: Ingress, look: Lookup): Promise<Backend[]> {
+  const { namespace, annotations = {} } = ingress.metadata;
+  const named = backendsOf(ingress).flatMap(({ service }) => service ?? []);
+  const services = named.map(async ({ name, port }) => {
+    const service = await look.get<Service>(SERVICES, name);
+    return { namespace, name, port: backendPortOf(ingress, service, port?.name || port?.number) };
+  });
+
+  const auth = authServerOf(annotations);
+  const [, name, within] = /^([^.]+)\.([^.]+)\.svc(\.|$)/.exec(auth?.host ?? '') ?? [];
+  return [...(await Promise.all(services)), ...(name ? [{ namespace: within, name, port: auth?.port }] : [])];
 }
 
 function hostsOf({ spec }: Ingress): string[] {
@@ -86,10 +119,7 @@ function hostsOf({ spec }: Ingress): string[] {
 
 export const ingressRules: Rules<Ingress, Related> = {
   async gather(ingress, look) {
-    const { namespace } = ingress.metadata;
-    const services = backendsOf(ingress)
-      .flatMap(({ service }) => service ?? [])
-      .map(({ name, port }) => ({ namespace, name, port: port?.name || port?.number }));
+    const services = await servicesOf(ingress, look);
     const classes = await look.optional(look.cluster.list<IngressClass>(INGRESS_CLASSES));
     const isOwn = isOurs(ingress, classes ?? []);
     const hasRival = classes?.some((one) => !isBuiltInClass(one)) === true;
@@ -116,7 +146,8 @@ export const ingressRules: Rules<Ingress, Related> = {
     const warning = currentWarnings(facts).find(({ reason = '' }) =>
       isOwn === true
         ? reason === 'AddressNotAssigned' && !hasAddress(ingress)
-        : !/^(MissingClass|Unsupported\w+|RuleConflict)$/.test(reason) && reason !== ADDON_YIELDED,
+        : !/^(Missing(Class|Secret|ConfigMap)|Unsupported\w+|RuleConflict|NotPortable)$/.test(reason) &&
+          reason !== ADDON_YIELDED,
     );
     if (fault !== undefined || warning !== undefined)
       return because(
@@ -163,7 +194,7 @@ export const ingressRules: Rules<Ingress, Related> = {
         examined,
       );
     const notes = notices.map(({ message }): Explanation => {
-      const next = 'If the application needs that setting, install its ingress controller.';
+      const next = 'Change or remove that setting, or install the ingress controller that it is meant for.';
       return { ...because('warning', `${title(facts)}: ${message}.`, [], next), weight: 'note' };
     });
     const summary = `${title(facts)} is healthy: it has an address, and its backends are ready.`;

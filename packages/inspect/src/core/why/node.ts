@@ -117,7 +117,8 @@ export function lostNodeStep(node: Node | undefined, claims: readonly string[]):
   const data =
     claims.length === 0
       ? ''
-      : `If the node does not return, the data of claim ${some(claims)} is lost. To start with an empty volume, delete the claim and then its pod. ` +
+      : `If the node does not return, the data of claim ${some(claims)} is lost. ` +
+        'To start with an empty volume, delete the claim and then its pod. ' +
         'A volume of the StorageClass `shared` survives the loss of a node.';
   if (node === undefined || node.spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE))
     return { next: data };

@@ -365,7 +365,8 @@ export const volumeRules: Rules<PersistentVolume, { nodes: readonly Node[] }> = 
         `${title(facts)} is tied to a node that does not exist.`,
         [`nodeAffinity: ${JSON.stringify(spec?.nodeAffinity?.required)}`],
         advise`Add the node that its \`nodeAffinity\` selects.
-          A volume that you create for another node does not have its data. ${lostNodeStep(undefined, status?.phase === 'Bound' ? [claim] : [])}`,
+          A volume that you create for another node does not have its data.
+          ${lostNodeStep(undefined, status?.phase === 'Bound' ? [claim] : [])}`,
       );
     const node = isStranded(facts) ? nodes?.[0] : undefined;
     const down = node && whyNotReady(node);

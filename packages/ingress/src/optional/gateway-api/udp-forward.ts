@@ -1,25 +1,12 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
-import type { Duplex } from 'node:stream';
-import { dial, pipeBothWays } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { Target } from '../../core/routes.ts';
-import { CONNECT_TIMEOUT_MS } from '../../limits.ts';
 
 /** A UDP client's session expires after this idle time. */
 const UDP_IDLE_MS = 60_000;
 const UDP_CLIENTS_MAX = 10_000;
-
-/** Pipes a client's connection to the first target that accepts a connection. */
-export async function forwardStream(client: Duplex, targets: readonly Target[]): Promise<void> {
-  for (const target of targets) {
-    if (client.destroyed) return;
-    const backend = await dial({ ...target, timeout: CONNECT_TIMEOUT_MS });
-    if (backend !== undefined) return pipeBothWays(client, backend);
-  }
-  client.destroy();
-}
 
 interface UdpClient {
   readonly socket: UdpSocket;

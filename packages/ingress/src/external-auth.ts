@@ -1,0 +1,76 @@
+/** Asks the server in `auth-url` whether a request may pass. */
+import type { IncomingMessage } from 'node:http';
+import { expand } from '@kubelab/api/ingress';
+import { harmless } from '@kubelab/component-base/errors';
+import { wildcardOf } from './core/compile.ts';
+import { chooseRoute, rewritePath } from './core/match.ts';
+import { factsOfUrl } from './core/prediction.ts';
+import type { ExternalAuthentication, Route, RouteOptions, RouteTable, Target } from './core/routes.ts';
+import type { RoundRobin } from './destinations.ts';
+import type { Forwarder } from './forward.ts';
+import type { Listener } from './listener.ts';
+import { headersFor, type Request, splitUrl, variablesOf } from './request-facts.ts';
+
+export interface ExternalAuthDeps {
+  readonly table: () => RouteTable;
+  readonly turns: RoundRobin;
+  readonly forwarder: Forwarder;
+}
+
+/** Returns the server's response without its body, or undefined if there is none. */
+export async function askAuthServer(
+  auth: ExternalAuthentication,
+  { request, route, listener }: { request: Request; route: Route; listener: Listener },
+  signal: AbortSignal,
+  deps: ExternalAuthDeps,
+): Promise<IncomingMessage | undefined> {
+  const variables = variablesOf(request, listener);
+  const text = expand(auth.url, variables);
+  const url = URL.parse(text);
+  // The client must not be able to change the URL's path with its Host header.
+  if (url === null || !/^[\w.:[\]-]*$/.test(variables.http_host)) return undefined;
+  const server = serverAt(url, text, auth, route.options, deps.table());
+  if (server === undefined) return undefined;
+
+  const headers = {
+    ...headersFor(request, route, listener),
+    host: url.host,
+    'x-original-url': `${variables.scheme}://${variables.http_host}${variables.request_uri}`,
+    'x-original-method': variables.request_method,
+    'x-auth-request-redirect': variables.request_uri,
+    'x-sent-from': 'nginx-ingress-controller',
+  };
+  const targets = deps.turns.next({ id: auth.url, targets: server.targets });
+  const answer = await deps.forwarder
+    .send(targets, { ...server, method: 'GET', headers, body: request, length: undefined, signal })
+    .catch(harmless('the client gets 500'));
+  return answer?.response.on('error', harmless('the body is not used')).resume();
+}
+
+/**
+ * Finds the server behind a URL. The node cannot resolve the hosts of Ingresses, so their routes are used
+ * directly. A host that comes from the request is never looked up elsewhere.
+ */
+function serverAt(
+  url: URL,
+  text: string,
+  auth: ExternalAuthentication,
+  options: RouteOptions,
+  table: RouteTable,
+): { targets: readonly Target[]; path: string; options: RouteOptions } | undefined {
+  const { path, query } = splitUrl(text);
+  const isTls = url.protocol === 'https:';
+  const isOwn = [url.hostname, wildcardOf(url.hostname)].some((host) => table.hosts.has(host));
+  if (auth.targets !== undefined && !isOwn)
+    return {
+      targets: auth.targets,
+      path: path + query,
+      options: { ...options, protocol: isTls ? 'https' : 'http' },
+    };
+
+  const route = chooseRoute(table, { ...factsOfUrl(url), path });
+  const { access, redirect, redirectsToTls } = route?.options ?? {};
+  const isIndirect = (access?.isClosed ?? access?.basic ?? access?.external ?? redirect) !== undefined;
+  if (route === undefined || isIndirect || (redirectsToTls === true && !isTls)) return undefined;
+  return { targets: route.upstream.targets, path: rewritePath(route, path, query), options: route.options };
+}
