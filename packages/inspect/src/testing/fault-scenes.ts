@@ -276,6 +276,29 @@ export const FAULT_SCENES: Record<string, Scene> = {
       }),
     }),
   ),
+  'a configured address in a lab without a DNS server': scene(
+    'Deployment/a',
+    one('a', { container: calls('http://db') }),
+    one('db'),
+    make(SLICES, 'dns', { endpoints: [] }, { namespace: 'kube-system' }),
+  ),
+  'a URL without a port, for a Service with several ports': scene(
+    'Deployment/a',
+    one('a', { container: calls('http://db') }),
+    one('db', { service: { ports: [3200, 9095].map((port) => ({ port })) }, pod: { listens: [3200, 9095] } }),
+  ),
+  'a headless Service with a port that is turned off': scene(
+    'Service/a',
+    one('a', {
+      service: { clusterIP: 'None', ports: [{ port: 80 }, { name: 'tls', port: 443, targetPort: 'tls' }] },
+    }),
+  ),
+  'a hostNetwork pod on a hollow node': scene(
+    'Service/a',
+    one('a'),
+    make(PODS, 'a-0', { status: { podIP: '127.0.0.1' } }),
+    make(SLICES, 'a', { endpoints: [] }),
+  ),
   'anti-affinity to another workload': avoiding('b'),
   'a webhook that denies pods': denied('admission webhook "w.test" denied the request'),
   'a policy that denies pods': denied("ValidatingAdmissionPolicy 'v' with binding 'b' denied request"),

@@ -1,5 +1,6 @@
 /** Resolves a host name as a pod would: with /etc/hosts, the search list of its resolv.conf, and cluster DNS. */
 import type { Pod, Service } from '@kubelab/api';
+import { isNodeReady } from '@kubelab/api/conditions';
 import { parseCorefile } from '@kubelab/api/corefile';
 import { answerFromZone, type ClusterView } from '@kubelab/api/dns-zone';
 import { labelSetMatcher } from '@kubelab/api/labels';
@@ -55,7 +56,7 @@ export async function resolveInPod(
 
   // Follow the query to that server.
   const way =
-    server === '' || clusterDns?.length === 0
+    server === '' || (clusterDns === undefined ? lacksDns(trip) : clusterDns.length === 0)
       ? [unsure('DNS', 'The lab has no DNS server.')]
       : await connect({ ...trip, protocol: 'UDP' }, { address: server, port: 53 });
   const obstacle = failureIn(way) ?? doubtIn(way.filter(({ name }) => name !== 'Network'));
@@ -78,6 +79,13 @@ export async function resolveInPod(
   if (isCustom) return { steps };
   const last = (await whyNoRecords(query, answers)) ?? whyUnresolved(query, found);
   return { steps: [...steps, last] };
+}
+
+/** Without a selector, kube-dns lists the Ready nodes that run a DNS server, which hollow nodes do not. */
+function lacksDns(trip: Trip): boolean {
+  const key = 'kube-system/kube-dns';
+  const hasServers = trip.slices(key).some(({ endpoints }) => (endpoints ?? []).length > 0);
+  return trip.service(key)?.spec.selector === undefined && !hasServers && trip.nodes.some(isNodeReady);
 }
 
 function addressesInHostsFile({ trip, pod, host }: Query): string[] {

@@ -17,6 +17,8 @@ interface Address {
   readonly source: string;
   readonly host: string;
   readonly port: number | undefined;
+  /** True if the port is only the scheme's default. */
+  readonly isPortImplied?: boolean;
   /** Set if the scheme says so. Other addresses may be for TCP or UDP. */
   readonly protocol?: 'TCP' | 'UDP';
   /** True if it comes with a whole ConfigMap, which may also hold the settings of other programs. */
@@ -47,6 +49,7 @@ async function addressesOf(
       source,
       host,
       port: Number(port ?? separate) || DEFAULT_PORTS[scheme],
+      isPortImplied: (port ?? separate) === undefined,
       ...(/^(https?|wss?|grpc|tcp|udp)$/.test(scheme) && { protocol: scheme === 'udp' ? 'UDP' : 'TCP' }),
     }));
   const inVariable = (name: string, value = ''): Address[] => {
@@ -169,7 +172,13 @@ export async function checkAddresses(
     ) {
       const answer = `${uses}, but Service ${name} only has port ${some(ports.map((each) => `${each.port}`))}`;
       const next = "Use the Service's `port` in the address, or add that port to the Service.";
-      found.wrong.push(because('address', answer, evidence, next));
+      // Some programs take a URL without a port, and then choose among the ports of their server themselves.
+      const mayChoose =
+        address.isPortImplied === true && ports.length > 1 && line === undefined && isPodReady(pod);
+      found.wrong.push({
+        ...because('address', answer, evidence, next),
+        weight: mayChoose ? 'warning' : undefined,
+      });
     } else if (!isOwn(service)) {
       call(address, service);
       if (line !== undefined) found.failing.push(subjectOf(SERVICES, service));

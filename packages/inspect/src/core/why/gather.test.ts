@@ -468,6 +468,12 @@ suite('an Ingress of the class nginx', () => {
     assert.equal(await outcomeOf([nginx(), service(), slice, pod, node]), 'class');
   });
 
+  test("may name the pods' port, and depends on the Service in auth-url", async () => {
+    assert.equal(await outcomeOf([nginx({}, 8080), ...rest]), 'healthy');
+    const guarded = nginx({ 'auth-url': 'http://login.n.svc.cluster.local/check' });
+    assert.match(await ask([guarded, ...rest]), /^service: .*Service n\/login does not exist/s);
+  });
+
   test('has a problem only if an unsupported annotation closes its paths', async () => {
     assert.match(
       await ask([nginx({ 'proxy-buffering': 'on' }), ...rest]),

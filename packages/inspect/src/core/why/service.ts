@@ -7,6 +7,7 @@ import { isEndpointReady, SERVICE_NAME_LABEL, targetPortOn } from '@kubelab/api/
 import { labelSetMatcher } from '@kubelab/api/labels';
 import { isPodActive, isPodReady } from '@kubelab/api/pods';
 import { nearest } from '@kubelab/component-base/flags';
+import { isLoopback } from '../path/sockets.ts';
 import { PATIENCE_MS } from './elapsed.ts';
 import {
   address,
@@ -98,7 +99,9 @@ export const serviceRules: Rules<Service, Related> = {
       const isUnrelated = service.spec?.clusterIP === 'None' && !facts.nearMiss;
       const isSpare = found.cause === 'selector' && (isUnrelated || facts.sibling !== undefined);
       const isPartial = found.cause === 'port' && slices.some(({ ports }) => (ports ?? []).length > 0);
-      return isSpare || isPartial ? { ...found, weight: isSpare ? 'note' : 'warning', isPartial } : found;
+      // The clients of a headless Service connect to its pods directly, so it may list ports that are turned off.
+      const isHarmless = isSpare || (isPartial && service.spec?.clusterIP === 'None');
+      return isSpare || isPartial ? { ...found, weight: isHarmless ? 'note' : 'warning', isPartial } : found;
     }
     if (Object.keys(service.spec?.selector ?? {}).length === 0)
       return unknown(
@@ -238,6 +241,13 @@ function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Expl
       [selected],
       'Select pods that keep running, such as those of a Deployment.',
     );
+  if (pods.every(({ status }) => isLoopback(status?.podIP ?? ''))) {
+    const answer = `${without} because its pods have a loopback address, as \`hostNetwork\` pods on hollow nodes do.`;
+    return {
+      ...because('endpoints', answer, [selected], 'To get endpoints, use a lab that runs containers.'),
+      weight: 'note',
+    };
+  }
   const readyMs = pods
     .filter(isPodReady)
     .map(({ metadata, status }) =>
