@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { execute, must, type Outcome, ROOT, TestLab } from '../support/lab.ts';
 import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
+import { assertWhyIsSilent } from '../support/why.ts';
 
 // A hook fails on purpose, and the charts' pods crash until their dependencies are ready.
 expectWarnings(FAILING_PODS);
@@ -142,6 +143,7 @@ suite('charts', { timeout: 900_000, skip: helmPath === undefined && 'helm is not
       `${uid} true`,
     );
     assert.match(await helmOk('test', 'hi'), /Phase:\s+Succeeded/);
+    await assertWhyIsSilent(lab, 'greetings');
   });
 
   test('an upgrade whose hook fails is rolled back', async () => {

@@ -9,6 +9,7 @@ import { installedKubectls, ROOT, TestLab } from '../support/lab.ts';
 import { expectWarnings } from '../support/logged-errors.ts';
 import type { Pod } from '../support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+import { assertWhyIsSilent } from '../support/why.ts';
 
 // An autoscaler has no metrics until its pods have run for a while.
 expectWarnings(/"controller":"horizontalpodautoscaling"/);
@@ -282,6 +283,7 @@ suite('tutorials from the Kubernetes documentation', { skip: unavailable(), time
     );
     await visit(address, 'Grace');
     await shows(address, 'Ada Grace');
+    await assertWhyIsSilent(lab);
     await lab.kubectlOk(['delete', 'deployment,service', '--all', '--wait=false']);
   });
 
@@ -315,6 +317,7 @@ suite('tutorials from the Kubernetes documentation', { skip: unavailable(), time
     await shows(address, 'one');
     await visit(address, 'two');
     await shows(address, 'one two');
+    await assertWhyIsSilent(lab);
     await lab.kubectlOk(['delete', 'deployment,service,pvc', '--all', '--wait=false']);
   });
 
@@ -399,6 +402,7 @@ spec:
     assert.ok(few > 0 && few < 30, `${few} of 100 requests at 10 per cent`);
     await apply(route(0, 100));
     await eventually('all requests reach the canary', async () => (await canaries()) === 100, 30_000);
+    await assertWhyIsSilent(lab);
   });
 
   test('an autoscaler scales up and down with the load', async () => {

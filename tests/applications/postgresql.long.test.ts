@@ -10,6 +10,7 @@ import { type DebianImage, writeDebianImage } from '../support/debian-image.ts';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { installedKubectls, TestLab } from '../support/lab.ts';
 import type { Pod } from '../support/objects.ts';
+import { assertWhyIsSilent } from '../support/why.ts';
 
 /** Runs Debian's PostgreSQL, which does not start unless its data directory has the right owner and mode. */
 const kubectl = [...installedKubectls(['1.33', '1.32', '1.31', '1.30']).values()][0];
@@ -145,6 +146,7 @@ function testDriver(driver: string, archive: () => string): void {
       await query(database.host, 'create table orders as select 1 as id');
       await assertIntact(database, 0);
     }
+    await assertWhyIsSilent(lab);
   });
 
   test('keeps its data when its container restarts', async () => {
@@ -165,5 +167,6 @@ function testDriver(driver: string, archive: () => string): void {
     assert.equal(await orders(ON_CLAIM.host), '1\n2\n');
     await lab.ok(['reset', 'one-order'], SLOW);
     await assertIntact(ON_CLAIM, 0);
+    await assertWhyIsSilent(lab);
   });
 }

@@ -7,6 +7,7 @@ import { addressesOf, askFromHost, checkAnswers, gatewayFor } from '../support/g
 import { TestLab } from '../support/lab.ts';
 import { prerequisite, test } from '../support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+import { assertWhyIsSilent } from '../support/why.ts';
 
 /** The nodes use 53 and 10250 themselves, reserve 443 for TLS, and serve the address of the Ingresses on 61080. */
 const PORTS = [80, 53, 443, 10_250, 61_080];
@@ -42,6 +43,7 @@ suite('the addresses of Gateways and Ingresses', { skip: ipFamiliesUnavailable()
     await apply(gatewayFor('b', 'other'));
     await lab.kubectlOk(['create', 'ingress', 'web', '--rule=/*=other:80']);
     assert.equal(new Set(await checkAll()).size, 3);
+    await assertWhyIsSilent(lab);
   });
 
   test('any listener port works, and only on the Gateway that has it', async () => {
@@ -54,6 +56,38 @@ suite('the addresses of Gateways and Ingresses', { skip: ipFamiliesUnavailable()
     assert.match(await askFromHost(await field('nodes', '.items[0].status.addresses[0].address')), /^web-/);
     const words = ['get', 'events', '--field-selector=reason=SharedPortConflict,involvedObject.name=b'];
     assert.match(await lab.kubectlOk(words), /TCP 80, Gateway default\/a is served instead of default\/b/);
+  });
+
+  test('the class nginx serves an Ingress with its own default backend and authentication server', async () => {
+    const [address = ''] = await addressesOf(lab, 'ingress/web');
+    const create = (name: string, ...flags: string[]) =>
+      lab.kubectlOk([
+        'create',
+        'ingress',
+        name,
+        '--class=nginx',
+        `--rule=${name}.test/api*=other:80`,
+        ...flags,
+      ]);
+    const authUrl = (path: string) =>
+      `--annotation=nginx.ingress.kubernetes.io/auth-url=http://other.default.svc.cluster.local${path}`;
+    await create('open', '--default-backend=web:8080', authUrl('/'));
+    await create('closed', authUrl('/absent'));
+    const answers = (host: string, path: string, wanted: RegExp) =>
+      eventually(
+        `${host}${path} answers ${wanted}`,
+        async () => wanted.test(await askFromHost(address, 80, { path, headers: { host } })),
+        30_000,
+      );
+
+    await answers('closed.test', '/api', /^500$/);
+    await assertWhyIsSilent(lab);
+    // The other Ingress has a rule without a host, which would come before a default backend.
+    await lab.kubectlOk(['patch', 'ingress/web', '-p', '{"spec":{"ingressClassName":"nginx"}}']);
+    await answers('open.test', '/cgi-bin/who', /^web-/);
+    await answers('unknown.test', '/cgi-bin/who', /^other-/);
+    await lab.kubectlOk(['patch', 'ingress/web', '-p', '{"spec":{"ingressClassName":"kubelab"}}']);
+    await lab.kubectlOk(['delete', 'ingress', 'open', 'closed']);
   });
 
   test('the addresses survive the death of the node that announces one of them', async () => {
@@ -70,6 +104,7 @@ suite('the addresses of Gateways and Ingresses', { skip: ipFamiliesUnavailable()
     await lab.ok(['stop'], { timeoutMs: 200_000 });
     await lab.ok(['start'], { timeoutMs: 400_000 });
     assert.deepEqual(await checkAll(), before);
+    await assertWhyIsSilent(lab);
   });
 
   test('a Gateway says that no address is left, and gets the one of a deleted Gateway', async () => {

@@ -1,4 +1,4 @@
-import { get } from 'node:http';
+import { get, type RequestOptions } from 'node:http';
 import { eventually } from '@kubelab/component-base/testing';
 import type { TestLab } from './lab.ts';
 
@@ -30,13 +30,16 @@ export function addressesOf(lab: TestLab, object: string): Promise<string[]> {
 }
 
 /** Requests the test image's page, which starts with the name of the pod. Returns the status code or the error if that fails. */
-export function askFromHost(host: string, port = 80): Promise<string> {
+export function askFromHost(host: string, port = 80, more: RequestOptions = {}): Promise<string> {
   return new Promise((resolve) => {
-    get({ host, port, path: '/cgi-bin/who', agent: false, signal: AbortSignal.timeout(3000) }, (answer) => {
-      let body = '';
-      answer.on('data', (data) => (body += String(data)));
-      answer.on('close', () => resolve(answer.statusCode === 200 ? body : String(answer.statusCode)));
-    }).on('error', ({ message }) => resolve(message));
+    get(
+      { host, port, path: '/cgi-bin/who', agent: false, signal: AbortSignal.timeout(3000), ...more },
+      (answer) => {
+        let body = '';
+        answer.on('data', (data) => (body += String(data)));
+        answer.on('close', () => resolve(answer.statusCode === 200 ? body : String(answer.statusCode)));
+      },
+    ).on('error', ({ message }) => resolve(message));
   });
 }
 
