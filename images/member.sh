@@ -2,7 +2,7 @@
 # The entry point of kubelab's container image. Runs the first of these that exists: the component's bundle, the installed
 # package's JavaScript, or the TypeScript sources.
 root=${0%/images/member.sh}
-export KUBELAB_IN_IMAGE=1
+export KUBELAB_IN_IMAGE=1 KUBELAB_DASHBOARD_DATA_DIR=/var/lib/kubelab-dashboard
 # The V8 flags are the same as in packages/lab/src/self.ts.
 case $1 in
   apiserver) heap='--max-semi-space-size=4 --initial-old-space-size=28' ;;

@@ -224,8 +224,8 @@ async function checkNewNode({ name, kubectl, create, expect, expectGone }: Round
 }
 
 async function checkDashboard({ lab, name }: Round): Promise<void> {
-  const { origin, cookie, read } = await visitPage((await lab.ok(['open'])).trim());
+  const { origin, headers, read } = await visitPage((await lab.ok(['open'])).trim());
   assert.ok((await read()).members.every(({ state }) => state === 'running'));
-  const pods = await fetch(`${origin}/k8s/api/v1/namespaces/${name}/pods`, { headers: { cookie } });
+  const pods = await fetch(`${origin}/k8s/api/v1/namespaces/${name}/pods`, { headers });
   assert.match(await pods.text(), /"db-0"/);
 }

@@ -167,7 +167,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
     await typed('lab backup "my lab.tar.gz"', /backed up to my lab\.tar\.gz/);
   },
   async down() {
-    const act = await checkControl(seen.page, 'scheduler-1');
+    const act = await checkControl((await typed('lab open', /^http:.*key=/)).trim(), 'scheduler-1');
     await act('cut');
     await eventually("the pushed image and the dashboard's marker file belong to the user", async () => {
       const foreign = await execute('find', [labFolder(), '!', '-uid', String(user.uid)]);

@@ -219,7 +219,7 @@ suite('the dashboard', {
       'pods are shown again',
       async () => (await page.locator('.node .cell.tone-ready').count()) > 0,
     );
-    await page.context().clearCookies();
+    await page.evaluate('localStorage.clear()');
     await see('text=This browser has no access key for the lab.');
     await page.goto((await lab.ok(['open'])).trim());
     await see('[data-node]');

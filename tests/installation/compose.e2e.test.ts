@@ -298,7 +298,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
     assert.equal(await kubelab('kubeconfig'), `${realpathSync(kubeconfig)}\n`);
     const page = (await kubelab('open')).trim();
     assert.equal(new URL(page).port, String(pagePort));
-    assert.ok((await fetch(page)).headers.has('set-cookie'));
+    assert.equal((await fetch(page)).status, 200);
     assert.match(await kubelab('open', 'svc/web'), new RegExp(`shop.kubelab.localhost:${webPort}`));
     assert.match(await kubelab('logs', 'scheduler-2'), /"component":"scheduler"/);
     assert.equal(await kubelab('shell', 'node-3', '--', 'cat', '/etc/hostname'), 'node-3\n');

@@ -10,6 +10,7 @@ import type { Scan } from '@kubelab/inspect/why';
 import { HollowLab } from '../support/hollow-lab.ts';
 import { expectWarnings, repeatedWarnings } from '../support/logged-errors.ts';
 import { prerequisite, test } from '../support/story.ts';
+import { visitPage } from '../support/control.ts';
 
 const WAIT_MS = 120_000;
 const COLLECTOR = { name: 'system:controller:generic-garbage-collector' };
@@ -96,12 +97,7 @@ test('components whose credentials are rejected are named, and their warnings wo
   // The dashboard only watches on behalf of a browser.
   const browser = new AbortController();
   const address = (await lab.ok(['open', '--no-browser'])).trim();
-  const visit = await eventually(
-    'the dashboard is back',
-    () => fetch(address).catch(() => undefined),
-    WAIT_MS,
-  );
-  const headers = { cookie: visit.headers.get('set-cookie')?.split(';')[0] ?? '' };
+  const { headers } = await eventually('the dashboard is back', () => visitPage(address), WAIT_MS);
   const browsing = (async () => {
     for (; !browser.signal.aborted; await delay(2000))
       await (await fetch(new URL('/k8s/api/v1/pods', address), { headers })).text();

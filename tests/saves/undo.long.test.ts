@@ -18,6 +18,7 @@ import {
   templateOf,
   WAIT_MS,
 } from '../support/saved-lab.ts';
+import { visitPage } from '../support/control.ts';
 
 /** The commit whose code defines version 1 of the save format. */
 const RELEASED = 'bf6499fe';
@@ -83,10 +84,10 @@ suite('a reset loses nothing', {
   };
   const click = async (path: string) => {
     const address = (await lab.ok(['open', '--no-browser'])).trim();
-    const cookie = (await fetch(address)).headers.get('set-cookie')?.split(';')[0] ?? '';
+    const { headers } = await visitPage(address);
     const response = await fetch(new URL(`/control/v1/${path}`, address), {
       method: 'POST',
-      headers: { cookie },
+      headers,
     });
     return (await response.json()) as { undo?: string; reason?: string };
   };

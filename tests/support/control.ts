@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { eventually } from '@kubelab/component-base/testing';
+import { SESSION_NAME } from '@kubelab/ui-common/channel';
 
 interface ControlledLab {
   readonly members: readonly {
@@ -14,15 +15,16 @@ interface ControlledLab {
 /** Logs in to a lab's dashboard like a browser. `read` returns the lab's state as the dashboard sees it. */
 export async function visitPage(address: string) {
   const { origin } = new URL(address);
-  const cookie = (await fetch(address)).headers.get('set-cookie')?.split(';')[0] ?? '';
-  assert.ok(cookie, 'the dashboard sets a cookie');
+  const session = (await fetch(address)).headers.get(SESSION_NAME);
+  assert.ok(session, 'the dashboard accepts the key');
+  const headers = { [SESSION_NAME]: session };
   const read = async () => {
-    const response = await fetch(`${origin}/control/v1/lab`, { headers: { cookie } });
+    const response = await fetch(`${origin}/control/v1/lab`, { headers });
     const text = await response.text();
     assert.equal(response.status, 200, text);
     return JSON.parse(text) as ControlledLab;
   };
-  return { origin, cookie, read };
+  return { origin, headers, read };
 }
 
 /**
@@ -33,10 +35,10 @@ export async function checkControl(
   address: string,
   member: string,
 ): Promise<(operation: string) => Promise<void>> {
-  const { origin, cookie, read } = await visitPage(address);
+  const { origin, headers, read } = await visitPage(address);
   const act = async (operation: string) => {
     const url = `${origin}/control/v1/members/${member}/${operation}`;
-    const response = await fetch(url, { method: 'POST', headers: { cookie } });
+    const response = await fetch(url, { method: 'POST', headers });
     assert.equal(response.status, 200, `${operation}: ${await response.text()}`);
   };
   const one = async () => (await read()).members.find(({ name }) => name === member);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { eventually } from '@kubelab/component-base/testing';
 import type { Pod } from './objects.ts';
 import { TEST_IMAGE } from './test-image.ts';
+import { visitPage } from './control.ts';
 
 /** Functions that run a command against the lab. Each returns the command's output, or throws if the command fails. */
 export interface Commands {
@@ -18,11 +19,11 @@ export interface Commands {
 export async function checkReset({ kubelab, kubectl }: Commands, scratch: string): Promise<void> {
   assert.match(await kubelab('saves'), /^first-ready /m);
   const address = (await kubelab('open', '--no-browser')).trim();
-  const cookie = (await fetch(address)).headers.get('set-cookie')?.split(';')[0] ?? '';
+  const { headers } = await visitPage(address);
   const click = async (path: string) => {
     const response = await fetch(new URL(`/control/v1/${path}`, address), {
       method: 'POST',
-      headers: { cookie },
+      headers,
     });
     assert.equal(response.status, 200, await response.text());
   };

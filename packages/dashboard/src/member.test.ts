@@ -40,5 +40,5 @@ test('two dashboards in one process accept only their own keys, and stop indepen
   assert.deepEqual([await a.status(a.pathWithKey), await b.status(a.pathWithKey)], [200, 403]);
   await a.running.stop();
   await assert.rejects(a.status(a.pathWithKey));
-  assert.equal(await b.status(b.pathWithKey), 200);
+  assert.deepEqual([await b.status(b.pathWithKey), await b.status(b.pathWithKey)], [200, 403]);
 });

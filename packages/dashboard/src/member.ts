@@ -12,6 +12,7 @@ import { OwnWatches } from './server/own-watches.ts';
 import { PageBuild } from './server/page-build.ts';
 import { createDashboardServer } from './server/serve.ts';
 import { Site } from './server/site.ts';
+import { UsedKeys } from './server/used-keys.ts';
 
 const flags = {
   listen: {
@@ -35,6 +36,10 @@ const flags = {
   control: {
     type: 'string',
     description: "URL of the lab's control service; without it the dashboard cannot kill or restart members",
+  },
+  'data-dir': {
+    type: 'string',
+    description: 'folder for the list of used access keys, which is otherwise lost in a restart',
   },
   'print-url': {
     type: 'string',
@@ -68,6 +73,7 @@ export const dashboard: ComponentOptions<typeof flags> = {
     const server = createDashboardServer({
       lab: flags.lab,
       secret: visitSecret(key),
+      usedKeys: await UsedKeys.open(flags['data-dir'], clock, log),
       api: new Api({
         servers: flags.servers,
         ca,

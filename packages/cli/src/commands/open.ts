@@ -51,7 +51,8 @@ export const open = defineCommand({
       process.stderr.write(
         `dashboard-1 is down: run "kubelab start dashboard-1 --name ${flags.name}" to start it\n`,
       );
-    else if (isForPeople) openBrowser(url);
+    // A key works once, so the browser gets another one than the printed address.
+    else if (isForPeople) openBrowser((await dashboardUrl(lab)) ?? url);
     return 0;
   },
 });

@@ -2,6 +2,7 @@ import { type TraceRingPart, TRACES_PATH } from '@kubelab/api/trace';
 import { harmless } from '@kubelab/component-base/errors';
 import type { TraceData } from '@kubelab/inspect/trace';
 import { type DriverLab, loggedResets } from '@kubelab/lab';
+import { SESSION_NAME } from '@kubelab/ui-common/channel';
 import { adminClient } from '../cluster/clients.ts';
 import { localDashboardUrl } from '../cluster/dashboard-url.ts';
 
@@ -26,9 +27,8 @@ async function fromDashboard(lab: DriverLab): Promise<TraceData> {
   const address = (await localDashboardUrl(lab)) ?? '';
   const entered = await fetch(address, { signal: AbortSignal.timeout(ENTER_MS) });
   await entered.arrayBuffer();
-  const cookie = entered.headers.getSetCookie()[0]?.split(';')[0] ?? '';
   const answer = await fetch(new URL('/traces', address), {
-    headers: { cookie },
+    headers: { [SESSION_NAME]: entered.headers.get(SESSION_NAME) ?? '' },
     signal: AbortSignal.timeout(ANSWER_MS),
   });
   if (!answer.ok) throw new Error(`the dashboard returned ${answer.status}`);

@@ -19,14 +19,14 @@ suite('dashboard access', () => {
       assert.equal(checkKey(secret, forged, 2000), 'wrong');
   });
 
-  test('DASH-1 a session cookie hides the token, and is rejected if it is expired, modified or from another lab', () => {
-    const cookie = sealVisitor(secret, { untilMs: 5000, token: 'abc' }, iv);
-    assert.deepEqual(openVisitor(secret, cookie, 4999), { untilMs: 5000, token: 'abc' });
-    assert.equal(openVisitor(secret, cookie, 5000), undefined);
-    assert.equal(openVisitor(other, cookie, 0), undefined);
-    assert.equal(openVisitor(secret, `${cookie.slice(0, -2)}AA`, 0), undefined);
+  test('DASH-1 a session hides the token, and is rejected if it is expired, modified or from another lab', () => {
+    const session = sealVisitor(secret, { untilMs: 5000, token: 'abc' }, iv);
+    assert.deepEqual(openVisitor(secret, session, 4999), { untilMs: 5000, token: 'abc' });
+    assert.equal(openVisitor(secret, session, 5000), undefined);
+    assert.equal(openVisitor(other, session, 0), undefined);
+    assert.equal(openVisitor(secret, `${session.slice(0, -2)}AA`, 0), undefined);
     assert.equal(openVisitor(secret, 'short', 0), undefined);
-    assert.ok(!Buffer.from(cookie, 'base64url').toString('latin1').includes('abc'));
+    assert.ok(!Buffer.from(session, 'base64url').toString('latin1').includes('abc'));
   });
 
   const host = '127.0.0.1:6480';

@@ -50,7 +50,7 @@ export function serveChannel(
   socket.on('message', (data: Buffer) => {
     const message = parsePageMessage(data.toString('utf8'));
     if (message === undefined) socket.close(1008, 'invalid dashboard message');
-    // The socket can stay open for longer than its cookie is valid.
+    // The socket can stay open for longer than its session is valid.
     else if (clock.now() >= visitor.untilMs) socket.close(1008, 'the session has expired');
     else handle(message);
   });

@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { after, before, suite, test } from 'node:test';
 import { realClock, silentLogger } from '@kubelab/component-base';
 import { KEY_VALID_MS, makeKey, visitSecret } from '@kubelab/ui-common/access-key';
+import { CHANNEL_PROTOCOL, SESSION_NAME } from '@kubelab/ui-common/channel';
 import { TUTOR_KEY_HEADER, TUTOR_PATH } from '@kubelab/ui-common/lesson';
 import { WebSocket } from 'ws';
 import { VISIT_VALID_MS } from '../core/visitor.ts';
@@ -14,6 +15,7 @@ import type { Control } from './control.ts';
 import type { PageBuild } from './page-build.ts';
 import { createDashboardServer } from './serve.ts';
 import { Site } from './site.ts';
+import { UsedKeys } from './used-keys.ts';
 
 const secret = visitSecret('a private key');
 
@@ -66,6 +68,7 @@ const site = new Site({ state: () => Promise.resolve('building') } as unknown as
 const server = createDashboardServer({
   lab: 'lab',
   secret,
+  usedKeys: await UsedKeys.open(undefined, realClock, silentLogger),
   api,
   control,
   site,
@@ -97,17 +100,34 @@ suite('the dashboard server', () => {
     }
   });
 
-  async function enter(): Promise<string> {
-    const response = await fetch(`${base}/?key=${makeKey(secret, realClock.now())}`);
+  type Signed = Readonly<Record<typeof SESSION_NAME, string>>;
+  const sessionIn = (response: Response): Signed => ({
+    [SESSION_NAME]: response.headers.get(SESSION_NAME) ?? '',
+  });
+  const offering = (signed: Signed) => [CHANNEL_PROTOCOL, signed[SESSION_NAME]];
+
+  async function enter(key = makeKey(secret, realClock.now())): Promise<Signed> {
+    const response = await fetch(`${base}/?key=${key}`);
     assert.equal(response.status, 200);
-    const cookie = response.headers.get('set-cookie') ?? '';
-    assert.match(cookie, /; HttpOnly; SameSite=Strict/);
-    return cookie.split(';')[0] ?? '';
+    assert.equal(response.headers.get('set-cookie'), null);
+    return sessionIn(response);
   }
 
-  test('DASH-1 without a valid session cookie, /k8s, /control, /session and /demo return 401', async () => {
+  test('DASH-1 a key that has been used gives no session, and does not admit a tutor', async () => {
+    const key = makeKey(secret, realClock.now());
+    await fetch(`${base}/?key=${key}`, { method: 'HEAD' });
+    await enter(key);
+
+    const again = await fetch(`${base}/?key=${key}`);
+    assert.deepEqual([again.status, again.headers.get(SESSION_NAME)], [403, null]);
+    assert.match(await again.text(), /works only once.*kubelab open/);
+    const tutor = new WebSocket(`${base}${TUTOR_PATH}`, { headers: { [TUTOR_KEY_HEADER]: key } });
+    await assert.rejects(once(tutor, 'open'), /401/);
+  });
+
+  test('DASH-1 without a valid session, /k8s, /control, /session and /demo return 401', async () => {
     for (const path of ['/k8s/api/v1/pods', '/control/v1/lab', '/session', '/demo']) {
-      const response = await fetch(`${base}${path}`, { headers: { cookie: 'kubelab-80=abc' } });
+      const response = await fetch(`${base}${path}`, { headers: { [SESSION_NAME]: 'abc' } });
       assert.equal(response.status, 401, path);
     }
     assert.equal((await fetch(`${base}/?key=abc.def`)).status, 403);
@@ -120,25 +140,30 @@ suite('the dashboard server', () => {
   });
 
   test("DASH-3 API responses are sandboxed, and the browser's cookies are not forwarded to the API", async () => {
-    const cookie = await enter();
-    const response = await fetch(`${base}/k8s/api/v1/pods?limit=1`, { headers: { cookie } });
+    const signed = await enter();
+    const response = await fetch(`${base}/k8s/api/v1/pods?limit=1`, {
+      headers: { ...signed, cookie: 'a=b' },
+    });
     assert.equal(await response.text(), '<script>alert(1)</script>');
     assert.equal(response.headers.get('content-security-policy'), "default-src 'none'; sandbox");
     assert.equal(response.headers.get('x-content-type-options'), 'nosniff');
     assert.equal(response.headers.get('set-cookie'), null);
     assert.equal(asked.at(-1)?.path, '/api/v1/pods?limit=1');
-    assert.equal(asked.at(-1)?.headers.cookie, undefined);
+    assert.deepEqual(
+      Object.keys(asked.at(-1)?.headers ?? {}).filter((name) => /cookie|session/.test(name)),
+      [],
+    );
   });
 
   test('a pasted token is used for later requests, and an empty token switches back to the administrator', async () => {
-    const cookie = await enter();
+    const signed = await enter();
     const give = (token: string) =>
-      fetch(`${base}/session`, { method: 'POST', headers: { cookie }, body: JSON.stringify({ token }) });
-    const own = ((await give(' abc\n')).headers.get('set-cookie') ?? '').split(';')[0] ?? '';
-    await fetch(`${base}/k8s/api`, { headers: { cookie: own } });
+      fetch(`${base}/session`, { method: 'POST', headers: signed, body: JSON.stringify({ token }) });
+    const own = sessionIn(await give(' abc\n'));
+    await fetch(`${base}/k8s/api`, { headers: own });
     assert.equal(asked.at(-1)?.token, 'abc');
-    const back = ((await give('')).headers.get('set-cookie') ?? '').split(';')[0] ?? '';
-    await fetch(`${base}/k8s/api`, { headers: { cookie: back } });
+    const back = sessionIn(await give(''));
+    await fetch(`${base}/k8s/api`, { headers: back });
     assert.equal(asked.at(-1)?.token, undefined);
     assert.equal((await give('x'.repeat(5000))).status, 400);
   });
@@ -156,10 +181,10 @@ suite('the dashboard server', () => {
       const body = JSON.stringify({ token });
       const login = await fetch(`${base}/session`, {
         method: 'POST',
-        headers: { cookie: await enter() },
+        headers: await enter(),
         body,
       });
-      const headers = { cookie: login.headers.get('set-cookie')?.split(';')[0] ?? '' };
+      const headers = sessionIn(login);
       const ask = (path: string, method = 'GET') => fetch(`${base}/control/v1/${path}`, { method, headers });
       const log = await ask('members/etcd-1/log');
       const answers = [
@@ -180,20 +205,20 @@ suite('the dashboard server', () => {
     }
   });
 
-  test('a request or WebSocket from another site is rejected, even with the cookie', async () => {
-    const cookie = await enter();
+  test('a request or WebSocket from another site is rejected, even with a session', async () => {
+    const signed = await enter();
     const origin = 'http://other.example';
-    assert.equal((await fetch(`${base}/k8s/api`, { headers: { cookie, origin } })).status, 403);
-    for (const [headers, code] of [
-      [{ cookie, origin }, /403/],
-      [{ cookie }, /403/],
-      [{ origin: base }, /401/],
+    assert.equal((await fetch(`${base}/k8s/api`, { headers: { ...signed, origin } })).status, 403);
+    for (const [protocols, headers, code] of [
+      [offering(signed), { origin }, /403/],
+      [offering(signed), {}, /403/],
+      [[], { origin: base }, /401/],
     ] as const)
-      await assert.rejects(once(new WebSocket(`${base}/channel`, { headers }), 'open'), code);
+      await assert.rejects(once(new WebSocket(`${base}/channel`, [...protocols], { headers }), 'open'), code);
   });
 
-  test('DASH-1 an open WebSocket takes no requests after its cookie has expired', async (t) => {
-    const socket = new WebSocket(`${base}/channel`, { headers: { cookie: await enter(), origin: base } });
+  test('DASH-1 an open WebSocket takes no requests after its session has expired', async (t) => {
+    const socket = new WebSocket(`${base}/channel`, offering(await enter()), { origin: base });
     await once(socket, 'open');
     const askedCount = asked.length;
 
@@ -206,35 +231,32 @@ suite('the dashboard server', () => {
   });
 
   test("DASH-5 only the administrator can open a lesson's terminal, and the tutor's WebSocket requires a login key", async (t) => {
-    const connect = async (path: string, headers: Record<string, string>) => {
-      const socket = new WebSocket(`${base}${path}`, { headers });
+    const connect = async (path: string, headers: Record<string, string>, protocols: string[] = []) => {
+      const socket = new WebSocket(`${base}${path}`, protocols, { headers });
       t.after(() => socket.terminate());
       await once(socket, 'open');
       return socket;
     };
-    const openTerminal = async (cookie: string) => {
-      const page = await connect('/channel', { cookie, origin: base });
+    const openTerminal = async (session: Signed) => {
+      const page = await connect('/channel', { origin: base }, offering(session));
       page.send(JSON.stringify({ id: 7, op: 'exec', path: '/lesson/terminal' }));
       return String(await once(page, 'message').then(([data]) => data as Buffer));
     };
-    const cookie = await enter();
-    await assert.rejects(connect(TUTOR_PATH, { cookie, origin: base }), /401/);
-    assert.match(await openTerminal(cookie), /^7 end No lesson/);
+    const signed = await enter();
+    await assert.rejects(connect(TUTOR_PATH, { origin: base }, offering(signed)), /401/);
+    assert.match(await openTerminal(signed), /^7 end No lesson/);
 
     const tutor = await connect(TUTOR_PATH, { [TUTOR_KEY_HEADER]: makeKey(secret, Date.now()) });
     tutor.on('message', (data: Buffer) =>
       tutor.send(JSON.stringify({ ...JSON.parse(String(data)), kind: 'data', text: '$' })),
     );
-    assert.equal(await openTerminal(cookie), '7 data $');
+    assert.equal(await openTerminal(signed), '7 data $');
     const login = await fetch(`${base}/session`, {
       method: 'POST',
-      headers: { cookie },
+      headers: signed,
       body: '{"token":"admin"}',
     });
-    assert.match(
-      await openTerminal(login.headers.get('set-cookie')?.split(';')[0] ?? ''),
-      /^7 end Only the administrator/,
-    );
+    assert.match(await openTerminal(sessionIn(login)), /^7 end Only the administrator/);
   });
 
   test('GET / returns 503 with a "Building the dashboard" page while the UI is being built', async () => {

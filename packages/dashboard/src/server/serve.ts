@@ -8,8 +8,8 @@ import {
   IDLE_CONNECTION,
   rejectMalformedRequest,
 } from '@kubelab/component-base/http';
-import { checkKey } from '@kubelab/ui-common/access-key';
-import { MESSAGE_BYTES_MAX } from '@kubelab/ui-common/channel';
+import { checkKey, type KeyVerdict } from '@kubelab/ui-common/access-key';
+import { CHANNEL_PROTOCOL, MESSAGE_BYTES_MAX, SESSION_NAME } from '@kubelab/ui-common/channel';
 import { type DemoOffer, demoUrl } from '@kubelab/ui-common/demo';
 import { demoObjects } from '@kubelab/ui-common/demo-manifests';
 import { TUTOR_KEY_HEADER, TUTOR_PATH } from '@kubelab/ui-common/lesson';
@@ -21,10 +21,12 @@ import { controlAccess } from './control-access.ts';
 import { answer, API_PREFIX, forwardToApi } from './forward-to-api.ts';
 import type { Site } from './site.ts';
 import { TutorLink } from './tutor-link.ts';
+import type { UsedKeys } from './used-keys.ts';
 
 export interface ServeDeps {
   readonly lab: string;
   readonly secret: Uint8Array;
+  readonly usedKeys: UsedKeys;
   readonly api: Api;
   readonly control: Control | undefined;
   readonly site: Site;
@@ -37,7 +39,15 @@ export interface ServeDeps {
 
 const LOGIN_BYTES_MAX = 8192;
 
-/** The dashboard's HTTP server. It keeps no state between requests, because the cookie contains the visitor's identity. */
+const KEY_PROBLEMS = {
+  expired: 'The access key in this address has expired.',
+  used: 'The access key in this address works only once, and cannot be used any more.',
+  wrong: 'The access key in this address is not valid for this lab.',
+};
+/** A script that opens the UI, and removes the key from the address bar and from the tab's history. */
+const OPEN_UI = "location.replace('/' + location.hash)";
+
+/** The dashboard's HTTP server. It stores no sessions, because each contains the visitor's identity. */
 export function createDashboardServer(deps: ServeDeps): Server {
   const { secret, api, control, site, clock, log } = deps;
   const tutor = new TutorLink();
@@ -69,7 +79,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
     const url = new URL(request.url ?? '/', 'http://dashboard');
     const path = url.pathname;
     const withVisitor = (serve: (visitor: Visitor) => Promise<void>) => {
-      const visitor = visitorOf(request);
+      const visitor = visitorOf(request.headers[SESSION_NAME]);
       if (visitor !== undefined) return serve(visitor);
       return answer(response, 401, 'this browser has no access key for the lab, or the key has expired');
     };
@@ -85,21 +95,23 @@ export function createDashboardServer(deps: ServeDeps): Server {
     if (path === '/traces')
       return withVisitor((visitor) => serveTraces(visitor, response, url.searchParams.get('since') ?? ''));
     const key = url.searchParams.get('key');
-    if (key === null) return site.serve(path, response);
-    enter(request, response, key);
+    if (key === null || request.method === 'HEAD') return site.serve(path, response);
+    enter(response, key);
   }
 
-  /** Exchanges the key in the URL for a cookie, then redirects to remove the key from the address bar. */
-  function enter(request: IncomingMessage, response: ServerResponse, key: string): void {
+  function useKey(key: string): KeyVerdict | 'used' {
     const verdict = checkKey(secret, key, clock.now());
+    return verdict !== 'valid' || deps.usedKeys.use(key) ? verdict : 'used';
+  }
+
+  /** Exchanges the key in the URL for a session, which the browser keeps for this port only. */
+  function enter(response: ServerResponse, key: string): void {
+    const verdict = useKey(key);
     if (verdict === 'valid') {
-      giveCookie(request, response);
-      return site.plain(response, 200, '<p>Opening the lab.</p>', 0);
+      const store = `localStorage.setItem('${SESSION_NAME}', '${giveSession(response)}')`;
+      return site.plain(response, 200, '<p>Opening the lab.</p>', `${store}; ${OPEN_UI}`);
     }
-    const why =
-      verdict === 'expired'
-        ? 'The access key in this address has expired.'
-        : 'The access key in this address is not valid for this lab.';
+
     const name = deps.lab === 'lab' ? '' : ` --name ${deps.lab}`;
     // A Compose lab always has the default name, and its user may not have Node.js.
     const withCompose =
@@ -110,16 +122,16 @@ export function createDashboardServer(deps: ServeDeps): Server {
     site.plain(
       response,
       403,
-      `<p>${why}</p><p>Run <code>./kubelab open${name}</code> to get a new address.</p>${withCompose}`,
+      `<p>${KEY_PROBLEMS[verdict]}</p><p>Run <code>./kubelab open${name}</code> to get a new address.</p>${withCompose}`,
+      // The browser that has used the key can open the same address again.
+      verdict === 'wrong' ? undefined : `if (localStorage.getItem('${SESSION_NAME}')) ${OPEN_UI}`,
     );
   }
 
-  function giveCookie(request: IncomingMessage, response: ServerResponse, token?: string): void {
+  function giveSession(response: ServerResponse, token?: string): string {
     const value = sealVisitor(secret, { token, untilMs: clock.now() + VISIT_VALID_MS }, deps.randomBytes(12));
-    response.setHeader(
-      'set-cookie',
-      `${cookieName(request)}=${value}; Path=/; HttpOnly; SameSite=Strict; Max-Age=${VISIT_VALID_MS / 1000}`,
-    );
+    response.setHeader(SESSION_NAME, value);
+    return value;
   }
 
   /**
@@ -137,7 +149,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
       if (given === undefined || given.length > TOKEN_LENGTH_MAX)
         return answer(response, 400, `expected a token of at most ${TOKEN_LENGTH_MAX} characters`);
       token = given === '' ? undefined : given;
-      giveCookie(request, response, token);
+      giveSession(response, token);
     }
     sendJson(response, { lab: deps.lab, hasToken: token !== undefined, hasControl: control !== undefined });
   }
@@ -190,12 +202,13 @@ export function createDashboardServer(deps: ServeDeps): Server {
 
   async function upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     if (request.url === TUTOR_PATH) return admitTutor(request, socket, head);
-    const visitor = visitorOf(request);
+    const [protocol, offered] = (request.headers['sec-websocket-protocol'] ?? '').split(/,\s*/);
+    const visitor = protocol === CHANNEL_PROTOCOL ? visitorOf(offered) : undefined;
     // Browsers always send an Origin header with a WebSocket request, so reject requests that have none.
     const isForeign = request.headers.origin === undefined || refusal(requestOrigin(request)) !== undefined;
     if (visitor === undefined || isForeign || request.url !== '/channel') {
       socket.end(
-        `HTTP/1.1 ${visitor === undefined ? '401 Unauthorized' : '403 Forbidden'}\r\nConnection: close\r\n\r\n`,
+        `HTTP/1.1 ${visitor === undefined && !isForeign ? '401 Unauthorized' : '403 Forbidden'}\r\nConnection: close\r\n\r\n`,
       );
       return;
     }
@@ -209,7 +222,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
    * WebSocket request.
    */
   async function admitTutor(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
-    if (checkKey(secret, String(request.headers[TUTOR_KEY_HEADER]), clock.now()) !== 'valid') {
+    if (useKey(String(request.headers[TUTOR_KEY_HEADER])) !== 'valid') {
       socket.end('HTTP/1.1 401 Unauthorized\r\nConnection: close\r\n\r\n');
       return;
     }
@@ -219,21 +232,14 @@ export function createDashboardServer(deps: ServeDeps): Server {
     );
   }
 
-  function visitorOf(request: IncomingMessage): Visitor | undefined {
-    const name = `${cookieName(request)}=`;
-    const cookie = (request.headers.cookie ?? '').split(/;\s*/).find((each) => each.startsWith(name));
-    return cookie === undefined ? undefined : openVisitor(secret, cookie.slice(name.length), clock.now());
+  function visitorOf(value: unknown): Visitor | undefined {
+    return typeof value === 'string' ? openVisitor(secret, value, clock.now()) : undefined;
   }
 }
 
 function sendJson(response: ServerResponse, body: object): void {
   const text = JSON.stringify(body);
   response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' }).end(text);
-}
-
-/** Returns a cookie name that includes the port. Browsers share cookies across ports, so each lab's dashboard needs a different name. */
-function cookieName({ headers }: IncomingMessage): string {
-  return `kubelab-${/:(\d+)$/.exec(headers.host ?? '')?.[1] ?? '80'}`;
 }
 
 function requestOrigin({ method, headers }: IncomingMessage) {

@@ -19,10 +19,10 @@ const NONCE_MARK = '__NONCE__';
  * Returns a Content-Security-Policy that only allows the dashboard's scripts, styles, fonts and images. `nonce` allows the styles that the
  * terminal library adds.
  */
-function contentPolicy(nonce: string): string {
+function contentPolicy(nonce: string, hasInlineScript: boolean): string {
   return [
     "default-src 'none'",
-    "script-src 'self'",
+    `script-src ${hasInlineScript ? `'nonce-${nonce}'` : "'self'"}`,
     `style-src 'self' 'nonce-${nonce}'`,
     "font-src 'self'",
     "img-src 'self' data:",
@@ -33,9 +33,9 @@ function contentPolicy(nonce: string): string {
   ].join('; ');
 }
 
-function headers(nonce: string): Record<string, string> {
+function headers(nonce: string, hasInlineScript = false): Record<string, string> {
   return {
-    'content-security-policy': contentPolicy(nonce),
+    'content-security-policy': contentPolicy(nonce, hasInlineScript),
     'x-content-type-options': 'nosniff',
     'referrer-policy': 'no-referrer',
     'cross-origin-opener-policy': 'same-origin',
@@ -60,7 +60,7 @@ export class Site {
         response,
         503,
         '<p>Building the dashboard. This takes a few seconds the first time.</p>',
-        1,
+        'setTimeout(() => location.reload(), 1000)',
       );
     if (state !== 'built')
       return this.plain(
@@ -73,17 +73,20 @@ export class Site {
     else await this.#index(response);
   }
 
-  /** Sends a plain HTML page without scripts. If `refreshSeconds` is set, the browser is redirected to `/` after that many seconds. */
-  plain(response: ServerResponse, code: number, body: string, refreshSeconds?: number): void {
+  /** Sends a plain HTML page, which works before the UI has been built. */
+  plain(response: ServerResponse, code: number, body: string, script?: string): void {
     const nonce = this.#makeNonce();
-    const refresh =
-      refreshSeconds === undefined ? '' : `<meta http-equiv="refresh" content="${refreshSeconds};url=/">`;
     const style = `<style nonce="${nonce}">${PLAIN_STYLE}</style>`;
+    const end = script === undefined ? '' : `<script nonce="${nonce}">${script}</script>`;
     response
-      .writeHead(code, { 'content-type': TYPES['.html'], 'cache-control': 'no-store', ...headers(nonce) })
+      .writeHead(code, {
+        'content-type': TYPES['.html'],
+        'cache-control': 'no-store',
+        ...headers(nonce, true),
+      })
       .end(
         `<!doctype html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">` +
-          `${refresh}<title>kubelab</title>${style}<main>${body}</main></html>`,
+          `<title>kubelab</title>${style}<main>${body}</main>${end}</html>`,
       );
   }
 

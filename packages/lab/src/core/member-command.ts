@@ -480,7 +480,7 @@ export function flagList(flags: FlagValues, prefix = '--'): string[] {
   );
 }
 
-export function dashboardFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): string[] {
+export function dashboardFlags(plan: LabPlan, member: MemberPlan, { config, data }: MemberPaths): string[] {
   return flagList({
     lab: plan.name,
     listen: `${describeLab(plan).publishesPorts ? '0.0.0.0' : '127.0.0.1'}:${member.ports.http}`,
@@ -489,6 +489,8 @@ export function dashboardFlags(plan: LabPlan, member: MemberPlan, { config }: Me
     'client-certificate': `${config}/pki/dashboard.crt`,
     'client-key': `${config}/pki/dashboard.key`,
     control: controlUrl(plan, member),
+    // In a container, `images/member.sh` sets this, because Compose may run an older image without the flag.
+    'data-dir': describeMember(plan, member).runsAs === 'process' ? data : undefined,
     'published-web-ports': publishedWebPorts(plan),
     ...metricsPort(plan, member),
   });

@@ -12,6 +12,14 @@ export type PageMessage =
 /** `open`: the stream has started. `data`: a chunk of text. `end`: the stream has ended, optionally with a reason. */
 export type StreamEvent = 'open' | 'data' | 'end';
 
+/**
+ * The name of the header that carries a session in requests and in the response to a sign-in, and of its entry in
+ * `localStorage`. A cookie would also be sent to every other port of the same host.
+ */
+export const SESSION_NAME = 'x-kubelab-session';
+/** Browsers cannot set headers on a WebSocket, so they offer the session as a second subprotocol after this one. */
+export const CHANNEL_PROTOCOL = 'kubelab';
+
 export const STREAMS_MAX = 100;
 export const MESSAGE_BYTES_MAX = 1024 * 1024;
 

@@ -1,9 +1,12 @@
-import { decodeEvent, type PageMessage } from '@kubelab/ui-common/channel';
+import { CHANNEL_PROTOCOL, decodeEvent, type PageMessage, SESSION_NAME } from '@kubelab/ui-common/channel';
 import type { Answer, Ask, Source, Stream, StreamHandlers } from './source.ts';
 
 const CONNECTION_LOST = 'The connection to the dashboard was lost.';
 const RETRY_MS = [250, 500, 1000, 2000];
 const ATTEMPTS_MAX = 3;
+
+/** Read for each request, because another tab may have signed in or switched the user. */
+const session = () => localStorage.getItem(SESSION_NAME) ?? 'none';
 
 /** The UI's only WebSocket. It connects when the first stream needs it, and reconnects when the connection was lost. */
 class Channel {
@@ -38,7 +41,10 @@ class Channel {
 
   #connect(): void {
     if (this.#socket !== undefined || this.#pause !== undefined) return;
-    const socket = new WebSocket(`${location.origin.replace(/^http/, 'ws')}/channel`);
+    const socket = new WebSocket(`${location.origin.replace(/^http/, 'ws')}/channel`, [
+      CHANNEL_PROTOCOL,
+      session(),
+    ]);
     this.#socket = socket;
     socket.addEventListener('open', () => {
       this.#failures = 0;
@@ -75,12 +81,16 @@ async function askOnce(path: string, { method = 'GET', body, type, accept, signa
   const response = await fetch(path, {
     method,
     headers: {
+      [SESSION_NAME]: session(),
       accept: accept ?? 'application/json',
       ...(body === undefined ? {} : { 'content-type': type ?? 'application/json' }),
     },
     ...(body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) }),
     ...(signal === undefined ? {} : { signal }),
   });
+
+  const renewed = response.headers.get(SESSION_NAME);
+  if (renewed !== null) localStorage.setItem(SESSION_NAME, renewed);
   return { code: response.status, text: await response.text() };
 }
 
