@@ -29,7 +29,7 @@ const skip =
 
 let user: TestUser;
 /** Values printed by the commands `up`, `open` and `token`, saved for later test steps. */
-const seen = { registry: '', page: '', join: '' };
+const seen = { registry: '', login: '', page: '', join: '' };
 
 /**
  * Types a command line and returns the terminal's output. In the line, `lab` is a shell function that runs `./kubelab` on this test's lab.
@@ -58,6 +58,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
       /is ready/,
     );
     seen.registry = /docker push localhost:(\d+)/.exec(shown)?.[1] ?? '';
+    seen.login = /docker login .*?(?= +#)/.exec(shown)?.[0] ?? '';
   },
   // Accept either result, because the problems that `doctor` finds depend on the machine.
   doctor: () => typed('lab doctor --offline; test $? -le 1', /This machine can run a lab|Problems to fix/),
@@ -159,11 +160,12 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   reset: () => typed('lab kubectl create configmap later && lab reset demo', /is as it was at "demo"/),
   record: () => typed('lab record "my run.html" && test -s "my run.html"', /is recorded in my run\.html/),
   async backup() {
-    const image = `127.0.0.1:${seen.registry}/pushed:1`;
+    const image = `localhost:${seen.registry}/pushed:1`;
     await typed(
-      `docker import "web image.tar" ${image} && docker push ${image} && docker rmi ${image}`,
-      /digest: sha256:/,
+      `docker import "web image.tar" ${image} && ! docker push ${image}`,
+      /no basic auth credentials/,
     );
+    await typed(`${seen.login} && docker push ${image} && docker rmi ${image}`, /digest: sha256:/);
     await typed('lab backup "my lab.tar.gz"', /backed up to my lab\.tar\.gz/);
   },
   async down() {

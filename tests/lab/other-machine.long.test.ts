@@ -135,7 +135,7 @@ suite('a node on another machine that runs containers', { skip: unavailable(), t
     const subnet = node.replace(/\d+$/, '0/24');
     const { stdout } = await execute('ss', ['-Hltn', `src ${subnet} and sport = :5000`]);
     const registry = /\S+:5000/.exec(stdout)?.[0] ?? assert.fail('the registry is not listening');
-    const urls = [`http://${node}:30080/cgi-bin/who`, `http://${registry}/v2/`];
+    const urls = [`http://${node}:30080/cgi-bin/who`, `http://${registry}/v2/_catalog`];
     const wget = ['timeout', '3', busybox ?? '', 'wget', '-Y', 'off', '-qO-'];
     const reaches = (...from: string[]) =>
       Promise.all(urls.map(async (url) => (await execute('env', [...from, ...wget, url])).code === 0));

@@ -224,9 +224,18 @@ suite('node features that tutorials use', { skip: unavailable(), timeout: 1_800_
     };
     const port = plan.members.find(({ kind }) => kind === 'images')?.published['registry'];
     const name = `localhost:${port}/lesson:1`;
+    const env = { DOCKER_CONFIG: join(lab.home, 'docker') };
     const docker = (...words: string[]) =>
-      lab.ok(['docker', 'node-1', '--', ...words], { timeoutMs: WAIT_MS });
+      lab.ok(['docker', 'node-1', '--', ...words], { env, timeoutMs: WAIT_MS });
     await docker('tag', TEST_IMAGE, name);
+    await assert.rejects(docker('push', name), /unauthorized|authorization failed|no basic auth/i);
+
+    const auth = btoa(`kubelab:${readFileSync(join(lab.folder, 'images/registry-password'), 'utf8').trim()}`);
+    await mkdir(env.DOCKER_CONFIG);
+    await writeFile(
+      join(env.DOCKER_CONFIG, 'config.json'),
+      JSON.stringify({ auths: { [`localhost:${port}`]: { auth } } }),
+    );
     await docker('push', name);
     await docker('rmi', name);
     await lab.kubectlOk(['run', 'pushed', `--image=${name}`]);

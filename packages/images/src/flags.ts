@@ -22,7 +22,7 @@ export const imagesFlags = {
     type: 'list',
     default: [],
     description:
-      "the host:port addresses on which to serve the registry, without TLS or authentication; use only the lab's own network",
+      "the host:port addresses on which to serve the registry, without TLS; use only the lab's own network, or 0.0.0.0 in a container",
   },
   'images-dir': {
     type: 'string',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -22,15 +22,24 @@ async function start(t: TestContext) {
     log: silentLogger,
   });
   t.after(() => running.stop().then(() => rm(folder, { recursive: true })));
-  return { running, blobs: `http://${registry}/v2/web/blobs` };
+  const password = (await readFile(join(folder, 'registry-password'), 'utf8')).trim();
+  return {
+    running,
+    headers: { authorization: `Bearer ${password}` },
+    blobs: `http://${registry}/v2/web/blobs`,
+  };
 }
 
 test('two image servers in one process have separate registries, and stop independently', async (t) => {
   const [a, b] = [await start(t), await start(t)];
   const digest = `sha256:${createHash('sha256').update('layer').digest('hex')}`;
-  const statusAt = async ({ blobs }: typeof a) =>
-    (await fetch(`${blobs}/${digest}`, { method: 'HEAD' })).status;
-  const pushed = await fetch(`${a.blobs}/uploads/?digest=${digest}`, { method: 'POST', body: 'layer' });
+  const statusAt = async ({ blobs, headers }: typeof a) =>
+    (await fetch(`${blobs}/${digest}`, { method: 'HEAD', headers })).status;
+  const pushed = await fetch(`${a.blobs}/uploads/?digest=${digest}`, {
+    method: 'POST',
+    body: 'layer',
+    headers: a.headers,
+  });
   assert.deepEqual([pushed.status, await statusAt(a), await statusAt(b)], [201, 200, 404]);
   await a.running.stop();
   await assert.rejects(statusAt(a));

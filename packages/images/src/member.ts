@@ -1,15 +1,19 @@
 import { once } from 'node:events';
+import { stat } from 'node:fs/promises';
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
+import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { type ComponentContext, type ComponentOptions, errorMessage } from '@kubelab/component-base';
 import { http, IDLE_CONNECTION, readAsStream } from '@kubelab/component-base/http';
 import { serveMetricsPort } from '@kubelab/component-base/metrics-port';
 import { identityOf, readTlsFiles } from '@kubelab/lab/api';
 import { giveToOwnerOf } from '@kubelab/lab/folder';
-import { ImageStore } from '@kubelab/lab/images';
+import { ImageStore, REGISTRY_PASSWORD_FILE } from '@kubelab/lab/images';
 import { requireAddress } from '@kubelab/lb';
 import { imagesFlags } from './flags.ts';
+import { admit, ownPassword } from './registry/access.ts';
+import { type Peer, peerInContainer, peerOnHost } from './registry/peer.ts';
 import { serveRegistry } from './registry/serve.ts';
 import { RegistryStore } from './registry/store.ts';
 import { serveImages } from './serve.ts';
@@ -31,7 +35,10 @@ export async function startImageServer(context: Context, otherRoutes?: OtherRout
   await giveFilesToUser(context);
   const server = await listenForMembers(context, otherRoutes);
   await listenForMetrics(context);
-  listenAsRegistry(context);
+  // The lab still works without its registry.
+  await listenAsRegistry(context).catch((err: unknown) =>
+    context.log.error('could not serve the registry', { err }),
+  );
   return server;
 }
 
@@ -69,12 +76,29 @@ async function listenForMetrics({ flags, log, metrics, onStop }: Context): Promi
   );
 }
 
-function listenAsRegistry(context: Context): void {
+async function listenAsRegistry(context: Context): Promise<void> {
   const { flags, log, onStop } = context;
-  const registry = serveRegistry(new RegistryStore(join(flags['images-dir'], 'registry')));
+  const folder = flags['images-dir'];
+  if (flags['registry-listen'].length === 0) return;
+
+  const registry = serveRegistry(new RegistryStore(join(folder, 'registry')));
+  const password = await ownPassword(join(folder, REGISTRY_PASSWORD_FILE));
+  await giveFilesToUser(context);
+  // Docker's daemon pushes as root.
+  const owners = [0, (await stat(folder)).uid, Number(process.env['SUDO_UID'])];
+
   for (const listen of flags['registry-listen']) {
     const { host, port } = requireAddress(listen);
-    const server = http.createServer(IDLE_CONNECTION, listener(context, 'registry request failed', registry));
+    const peers = new WeakMap<Socket, Promise<Peer>>();
+    const serve = async (request: IncomingMessage, response: ServerResponse) => {
+      const { socket } = request;
+      const peer =
+        peers.get(socket) ?? (host === '0.0.0.0' ? peerInContainer(socket) : peerOnHost(socket, owners));
+      peers.set(socket, peer);
+      if (admit(request, response, await peer, password)) await registry(request, response);
+    };
+
+    const server = http.createServer(IDLE_CONNECTION, listener(context, 'registry request failed', serve));
     // Pushing a layer may take longer than Node's default limit for a request.
     server.requestTimeout = 0;
     // Only log the error, because the lab still works without its registry.

@@ -1,5 +1,7 @@
 /** What `up`, `start` and `restore` print once the lab is ready. */
+import { join } from 'node:path';
 import { shellQuote } from '@kubelab/component-base/shell-quote';
+import { REGISTRY_PASSWORD_FILE } from '@kubelab/lab/images';
 import {
   describeLab,
   hasAddon,
@@ -62,6 +64,7 @@ function nextSteps(
       ...ownApplicationRows(plan),
     ]),
     '',
+    ...registryLogin(plan, folder.images),
     ...(isMerged
       ? []
       : [`  export KUBECONFIG=${shellQuote(folder.kubeconfig)}      # or: eval "$(${KUBELAB} env${name})"`]),
@@ -90,6 +93,15 @@ function ownApplicationRows(plan: LabPlan): [string, string][] {
   if (web !== undefined && hasAddon(plan, 'ingress'))
     rows.push([`http://<name>.kubelab.localhost:${web}/`, 'reach an Ingress with that host name']);
   return rows;
+}
+
+/** Behind a published port, the registry cannot tell the lab's owner from other users, so it needs a login. */
+function registryLogin(plan: LabPlan, images: string): string[] {
+  const port = membersOf(plan, 'images')[0]?.published.registry;
+  if (port === undefined || !describeLab(plan).publishesPorts) return [];
+
+  const password = shellQuote(join(images, REGISTRY_PASSWORD_FILE));
+  return [`  docker login localhost:${port} -u kubelab --password-stdin <${password}      # before you push`];
 }
 
 /** Returns instructions for installing a CNI plugin. */

@@ -110,7 +110,7 @@ export function serveRegistry(store: RegistryStore) {
   }
 }
 
-function json(response: ServerResponse, body: unknown): void {
+export function json(response: ServerResponse, body: unknown): void {
   response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(body));
 }
 
@@ -118,7 +118,7 @@ function created(response: ServerResponse, location: string, digest: string): vo
   response.writeHead(201, { location, 'docker-content-digest': digest }).end();
 }
 
-function refuse(response: ServerResponse, status: number, code: string, message: string): void {
+export function refuse(response: ServerResponse, status: number, code: string, message: string): void {
   response.writeHead(status, { 'content-type': 'application/json' });
   response.end(JSON.stringify({ errors: [{ code, message }] }));
 }

@@ -14,4 +14,5 @@ export { getFromEngine } from '../drivers/docker/engine-api.ts';
 export { imageConfig } from '../images/empty-image.ts';
 export { entriesOf, type ManifestEntry, plainArchive } from '../images/plain-archive.ts';
 export { isOtherImage, normalizeImage, withTag } from '../images/reference.ts';
+export { REGISTRY_PASSWORD_FILE } from '../images/registry-password.ts';
 export { ImageStore } from '../images/store.ts';
