@@ -48,26 +48,3 @@ for (const [name, change] of Object.entries(CHANGES)) {
     assert.equal(started(), 'main.ts');
   });
 }
-
-test('./kubelab runs an installed kubectl without Node.js, unless the kubeconfig has changed since it was checked', (t) => {
-  const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'kubelab checkout ')));
-  t.after(() => fs.rmSync(root, { recursive: true }));
-  const write = (path: string, text: string) => {
-    fs.mkdirSync(dirname(join(root, path)), { recursive: true });
-    fs.writeFileSync(join(root, path), text, { mode: 0o755 });
-  };
-  for (const path of [...FILES, 'shop/kubeconfig', 'shop/pki/kubeconfig.checked']) write(path, '');
-  write('node_modules/.bin/node', '#!/bin/sh\nshift 4; printf "node $*"');
-  write('bin/kubectl', '#!/bin/sh\nprintf "%s|" "$KUBECONFIG" "$@"');
-  write('kubelab', fs.readFileSync(join(import.meta.dirname, '../../kubelab'), 'utf8'));
-  const env = { PATH: `${root}/bin:${process.env['PATH']}`, KUBELAB_HOME: root };
-  const run = (...words: string[]) =>
-    execFileSync('sh', [join(root, 'kubelab'), 'kubectl', ...words], { env, encoding: 'utf8' });
-
-  assert.equal(run('--name', 'shop', 'get', 'a b'), `${root}/shop/kubeconfig|get|a b|`);
-  assert.equal(run('get', 'pods'), 'node kubectl get pods');
-  assert.equal(run('--name', 'shop', '--help'), 'node kubectl --name shop --help');
-
-  write('shop/kubeconfig', 'edited');
-  assert.equal(run('--name', 'shop', 'get', 'pods'), 'node kubectl --name shop get pods');
-});

@@ -1,9 +1,6 @@
 import { spawn } from 'node:child_process';
-import { copyFile } from 'node:fs/promises';
 import { constants } from 'node:os';
-import { join } from 'node:path';
 import { isatty } from 'node:tty';
-import { harmless } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { type OpenLab, openLab } from '@kubelab/lab';
 import { findProgram } from '@kubelab/lab/processes';
@@ -70,13 +67,7 @@ export async function runWithLabKubeconfig(
 ): Promise<number> {
   const { kubeconfig } = lab.folder;
   // The file may be incomplete between two "kubectl config" commands.
-  if (args[0] !== 'config' || !pathExists(kubeconfig)) {
-    await repairLabKubeconfig(lab, warn);
-    // While the kubeconfig matches this copy, the `kubelab` script runs kubectl directly.
-    await copyFile(kubeconfig, join(lab.folder.path, 'pki/kubeconfig.checked')).catch(
-      harmless('without the copy, the next command checks the kubeconfig again'),
-    );
-  }
+  if (args[0] !== 'config' || !pathExists(kubeconfig)) await repairLabKubeconfig(lab, warn);
   return runClient(name, lab, args, { kubeconfig, mayFetch });
 }
 
