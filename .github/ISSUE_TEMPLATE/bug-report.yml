@@ -39,4 +39,4 @@ body:
     id: logs
     attributes:
       label: Logs
-      description: If a lab is running, add the output of `kubelab status`. `kubelab export-logs DIR` collects all logs; check them for secrets before you attach them.
+      description: If a lab is running, add the output of `kubelab status`. `kubelab export-logs DIR` collects all logs and redacts Secrets; review them before you attach them.

@@ -96,7 +96,7 @@ suite('behind an HTTPS proxy like that of Codespaces', {
     t.after(() => lab.remove());
     const url = await printedUrl(lab, 'learn', '--driver', 'netns', 'pods');
     for (const scheme of ['http', 'https']) {
-      await using page = await visit(await newUrl(), scheme);
+      await using page = await visit(url, scheme);
       const terminal = page.locator('.lesson-dock .xterm');
       await terminal.getByText('controlplane:').first().waitFor();
       await terminal.click();

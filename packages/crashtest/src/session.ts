@@ -10,6 +10,7 @@ import { signsOfFailure } from './core/health.ts';
 import { ignoring, unusedPatterns } from './core/ignore.ts';
 import { findLoops, type Loop, loopText, possibleLoopWarning } from './core/loops.ts';
 import { learnPace, UNKNOWN_PACE } from './core/pace.ts';
+import { cleanerOf, redactSymptom } from './core/redact.ts';
 import type { Subject } from './core/replay-file.ts';
 import { type Run, writeCount } from './core/run.ts';
 import type { Symptom } from './core/symptom.ts';
@@ -151,7 +152,7 @@ export class Session implements Disposable {
     requireSuccess(trial, loops.length === 0);
     const warning = possibleLoopWarning(trial.run, this.#ignores, LOOP_WINDOW_MS);
     if (loops.length === 0 && warning !== undefined) warn(warning);
-    return loops;
+    return cleanerOf([trial.run]).cleanStrings(loops);
   }
 
   #onSilence(awaited: string, silenceMs: number): void {
@@ -286,7 +287,16 @@ export class Session implements Disposable {
       timeoutMs,
     });
     const countedMs = Object.values(trial.split).reduce((sum, ms) => sum + ms);
-    return { ...trial, split: { ...trial.split, reset: realClock.monotonic() - startMs - countedMs } };
+    const split = { ...trial.split, reset: realClock.monotonic() - startMs - countedMs };
+
+    const cleaner = cleanerOf([trial.run, ...(this.baseline?.outcomes.map(({ run }) => run) ?? [])]);
+    return {
+      ...trial,
+      split,
+      symptoms: trial.symptoms.map((symptom) => redactSymptom(symptom, cleaner)),
+      operatorLog: cleaner.cleanLog(trial.operatorLog),
+      workloadLog: cleaner.cleanLog(trial.workloadLog),
+    };
   }
 
   /** Creates the cluster, runs the setup and saves the result. Background processes that the setup starts keep running. */
@@ -344,10 +354,15 @@ export class Session implements Disposable {
         realClock.monotonic() - (observer.changes.at(-1)?.atMs ?? startMs),
       );
     }
-    if (setup.end?.isSuccess !== true)
-      throw new Error(
-        `--setup ${setup.end?.text ?? 'did not finish in time (--timeout)'}.${tail('the setup', setup.output)}`,
-      );
+    if (setup.end?.isSuccess === true) return;
+
+    await observer.catchUp('secrets');
+    const output = cleanerOf([{ initial: observer.objects(), changes: observer.changes }]).cleanLog(
+      setup.output,
+    );
+    throw new Error(
+      `--setup ${setup.end?.text ?? 'did not finish in time (--timeout)'}.${tail('the setup', output)}`,
+    );
   }
 }
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { access, constants, mkdir, open, writeFile } from 'node:fs/promises';
+import { access, constants, mkdir, open } from 'node:fs/promises';
 import { constants as system } from 'node:os';
 import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -25,6 +25,7 @@ import { runCrashtest } from '../crashtest/run.ts';
 import { warn } from '../terminal.ts';
 import { programFor } from '../up/choose-parts.ts';
 import { UP_FLAGS } from '../up/flags.ts';
+import { writeUserFile } from '../write-user-file.ts';
 import { COMMON, defineCommand, toggle } from '../command.ts';
 
 const ATTEMPTS = 5;
@@ -162,13 +163,13 @@ export const crashtest = defineCommand({
         },
       });
       if (report.stopped !== undefined) throw new Error(report.stopped);
-      if (fault === undefined) suggestNextStep(report);
+      if (fault === undefined) suggestNextStep(report, subject.manifests?.stdin !== undefined);
       return exitCodeOf(report);
     } catch (error) {
       const signal = SIGNALS.find((name) => name === interrupt.signal.reason);
       const stopped = signal === undefined ? errorMessage(error) : `interrupted by ${signal}`;
       if (!hasResult && flags.junit !== undefined)
-        await writeFile(
+        await writeUserFile(
           flags.junit,
           junitXml({ findings: [], intermittent: [], trials: [], stopped, durationMs: 0 }),
         );
@@ -195,17 +196,19 @@ async function writeResult(
     await writeSummary(folder, report);
   } finally {
     process.stdout.write(given.json ? reportJson(report) : reportText(report));
-    if (given.junit !== undefined) await writeFile(given.junit, junitXml(report));
+    if (given.junit !== undefined) await writeUserFile(given.junit, junitXml(report));
   }
 }
 
-function suggestNextStep({ findings, intermittent }: Report): void {
+function suggestNextStep({ findings, intermittent }: Report, isPiped: boolean): void {
   const [first] = [...findings, ...intermittent];
   if (first === undefined) return;
+
+  const lead = isPiped ? 'To reproduce a finding, pipe the same manifests into' : 'To reproduce a finding:';
   warn(
     first.folder === undefined
       ? 'Add --report DIR to get diffs, logs, recordings and replay files.'
-      : `To reproduce a finding: "kubelab crashtest --replay ${shellQuote(`${first.folder}/replay.json`)}"`,
+      : `${lead} "kubelab crashtest --replay ${shellQuote(`${first.folder}/replay.json`)}"`,
   );
 }
 
@@ -273,16 +276,27 @@ async function manifestsOf(
 ): Promise<Replay['manifests']> {
   const deployment = given.deployment ?? stored?.deployment;
   const hostNetwork = given['host-network'] ?? stored?.hostNetwork;
-  if (given.manifests.length === 0) {
-    if (stored !== undefined) return { ...stored, deployment, hostNetwork };
+  const sources = given.manifests.length > 0 ? given.manifests : stored?.sources;
+  if (sources === undefined) {
     if ((deployment ?? hostNetwork) === undefined) return undefined;
     throw new UsageError('--deployment and --host-network need --manifests', EXAMPLE);
   }
+
+  if (!sources.includes('-')) return { sources, deployment, hostNetwork };
+  if (given.manifests.length > 0) return { sources, stdin: await readStdin(), deployment, hostNetwork };
+
+  const stdin = stored?.stdin ?? (process.stdin.isTTY ? '' : await readStdin());
+  if (stdin.trim() === '')
+    throw new UsageError(
+      'the crash test read its manifests from standard input, and a replay file does not contain them',
+      'pipe the same manifests into this command',
+    );
+  return { sources, stdin, deployment, hostNetwork };
+}
+
+async function readStdin(): Promise<string> {
   try {
-    const stdin = given.manifests.includes('-')
-      ? decodeText(await buffer(process.stdin), 'standard input')
-      : undefined;
-    return { sources: given.manifests, stdin, deployment, hostNetwork };
+    return decodeText(await buffer(process.stdin), 'standard input');
   } catch (error) {
     throw new UsageError(errorMessage(error));
   }
@@ -335,12 +349,12 @@ async function requireUsable(
   for (const part of partsOf(given.upstream)) await programFor(part, given['upstream-dir'], undefined);
   try {
     if (given.report !== undefined) {
-      await mkdir(given.report, { recursive: true });
+      await mkdir(given.report, { recursive: true, mode: 0o700 });
       await access(given.report, constants.W_OK);
     }
     if (given.junit !== undefined) {
       await mkdir(dirname(given.junit), { recursive: true });
-      await (await open(given.junit, 'a')).close();
+      await (await open(given.junit, 'a', 0o600)).close();
     }
   } catch (error) {
     throw new UsageError(`cannot write the result: ${errorMessage(error)}`);

@@ -69,7 +69,8 @@ async function defaultsOf(lab: OpenLab, client: KubeClient): Promise<LabDefaults
 
 async function write(path: string, object: Manifest): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
-  await writeFile(path, manifestText(object), { mode: object.kind === 'Secret' ? 0o600 : 0o666 });
+  // Any object may contain a password, such as a pod template's environment.
+  await writeFile(path, manifestText(object), { mode: 0o600 });
 }
 
 function secretsLine(areWritten: boolean, leftOut: number): string {

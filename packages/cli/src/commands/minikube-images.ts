@@ -79,7 +79,7 @@ export const IMAGE_HANDLERS: Handlers<Extract<CommandName, `${'image' | 'cache'}
     // Do not overwrite the file if the image is missing.
     await onNode(lab, nodeOf(lab), ['image', 'inspect', '--', image]);
 
-    await using file = path === '-' ? undefined : await open(path, 'w');
+    await using file = path === '-' ? undefined : await open(path, 'w', 0o600);
     return await withNodeDocker(
       lab,
       nodeOf(lab),

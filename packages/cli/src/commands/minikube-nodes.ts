@@ -1,5 +1,4 @@
 /** The commands of `kubelab minikube` that act on nodes. */
-import { writeFile } from 'node:fs/promises';
 import { text as readText } from 'node:stream/consumers';
 import { UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
@@ -16,6 +15,7 @@ import { startProfile } from '../minikube/lifecycle.ts';
 import { nodeOf, openProfile, openRunning, profileFlag } from '../minikube/profiles.ts';
 import { serialize } from '../minikube/serialize.ts';
 import { tell, warn } from '../terminal.ts';
+import { writeUserFile } from '../write-user-file.ts';
 import { logs } from './logs.ts';
 import { removeNode } from './remove.ts';
 import { cp } from './shell.ts';
@@ -70,7 +70,11 @@ export const NODE_HANDLERS: Handlers<Names | `node ${'add' | 'list' | 'start' | 
       .split(/^/m)
       .slice(length ? -length : 0)
       .join('');
-    return flags.file ? writeFile(flags.file, lines) : void process.stdout.write(lines);
+    if (!flags.file) return void process.stdout.write(lines);
+
+    // The file is meant for a bug report.
+    const { labCleaner } = await import('../record/lab-cleaner.ts');
+    return writeUserFile(flags.file, (await labCleaner(lab, warn)).cleanLog(lines));
   },
 
   async 'docker-env'({ profile, flags }) {

@@ -1,6 +1,6 @@
 /** Writes the files in the `--report` folder. */
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   acceptText,
@@ -15,6 +15,7 @@ import {
   reportText,
   summaryOf,
 } from '@kubelab/crashtest';
+import { writeUserFile } from '../write-user-file.ts';
 
 const SUMMARY_FILES = ['report.txt', 'report.json', 'junit.xml'];
 
@@ -22,7 +23,7 @@ const SUMMARY_FILES = ['report.txt', 'report.json', 'junit.xml'];
 async function newFolder(parent: string, prefix: string): Promise<string> {
   for (let number = 1; ; number++) {
     const folder = join(parent, `${prefix}-${number}`);
-    if ((await mkdir(folder, { recursive: true })) !== undefined) return folder;
+    if ((await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined) return folder;
   }
 }
 
@@ -59,12 +60,12 @@ export async function writeFinding(
     'operator.log': operatorLog,
     'workload.log': workloadLog,
   };
-  for (const [name, text] of Object.entries(files)) await writeFile(join(own, name), text);
-  if (recording !== undefined) await writeFile(join(own, 'recording.html'), recording, { mode: 0o600 });
+  for (const [name, text] of Object.entries(files)) await writeUserFile(join(own, name), text);
+  if (recording !== undefined) await writeUserFile(join(own, 'recording.html'), recording);
 }
 
 export async function writeSummary(folder: string, report: Report): Promise<void> {
-  await writeFile(join(folder, 'report.txt'), reportText(report));
-  await writeFile(join(folder, 'report.json'), reportJson(report));
-  await writeFile(join(folder, 'junit.xml'), junitXml(report));
+  await writeUserFile(join(folder, 'report.txt'), reportText(report));
+  await writeUserFile(join(folder, 'report.json'), reportJson(report));
+  await writeUserFile(join(folder, 'junit.xml'), junitXml(report));
 }

@@ -1,8 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream, existsSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { mkdir, mkdtempDisposable, readdir, readFile, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join, relative } from 'node:path';
 import { finished } from 'node:stream/promises';
 import type { Pod } from '@kubelab/api';
 import { errorMessage, UsageError } from '@kubelab/component-base';
@@ -10,7 +11,10 @@ import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
 import type { MemberPlan } from '@kubelab/lab/plan';
 import { MEMBERS_SCHEDULER } from '@kubelab/supervisor/core/member-pods';
+import { labCleaner } from '../record/lab-cleaner.ts';
 import { gatherView } from '../status/gather.ts';
+import { warn } from '../terminal.ts';
+import { writeUserFile } from '../write-user-file.ts';
 
 /** The API resources to save, by file name. */
 const OBJECTS: Readonly<Record<string, string>> = {
@@ -19,17 +23,41 @@ const OBJECTS: Readonly<Record<string, string>> = {
   'events.json': '/api/v1/events',
 };
 
-/** Writes the logs and the state of a lab into a folder. Returns the parts that could not be read, each with the reason. */
+/**
+ * Writes the logs and the state of a lab into a folder, without secrets. Returns the parts that could not be read,
+ * each with the reason.
+ */
 export async function exportLogs(lab: OpenLab, folder: string): Promise<string[]> {
   requireNothingLost(folder);
-  await mkdir(folder, { recursive: true });
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+
+  await using raw = await mkdtempDisposable(join(tmpdir(), 'kubelab-logs-'));
+  const problems = await collect(lab, raw.path);
+  const cleaner = await labCleaner(lab, warn);
+
+  for (const entry of await readdir(raw.path, { recursive: true, withFileTypes: true })) {
+    if (!entry.isFile()) continue;
+    const source = join(entry.parentPath, entry.name);
+    const text = await readFile(source, 'utf8');
+    const cleaned = entry.name.endsWith('.json')
+      ? `${JSON.stringify(cleaner.clean(JSON.parse(text)), undefined, 2)}\n`
+      : cleaner.cleanLog(text);
+
+    const target = join(folder, relative(raw.path, source));
+    await mkdir(dirname(target), { recursive: true, mode: 0o700 });
+    await writeUserFile(target, cleaned);
+  }
+  return problems;
+}
+
+async function collect(lab: OpenLab, folder: string): Promise<string[]> {
   const problems: string[] = [];
   // Logs matter most when a lab is partly broken, so a failure is recorded and the export continues.
   const attempt = async (what: string, task: () => Promise<unknown>) => {
     await task().catch((error: unknown) => problems.push(`${what}: ${errorMessage(error)}`));
   };
   await attempt('status', async () =>
-    writeFile(join(folder, 'status.json'), JSON.stringify((await gatherView(lab)).status, undefined, 2)),
+    writeFile(join(folder, 'status.json'), JSON.stringify((await gatherView(lab)).status)),
   );
   for (const member of lab.plan.members)
     await attempt(member.name, () => writeLog(lab, member, join(folder, 'members', `${member.name}.log`)));

@@ -1,10 +1,21 @@
 /** Redacts secrets from the data that was read from a lab. All data passes through this module before it is written to a file. */
 import { apiWords } from '@kubelab/api/vocabulary';
-import { Cleaner, type Recording } from '@kubelab/inspect/recording';
+import { Cleaner, type History, type Recording } from '@kubelab/inspect/recording';
 import { finishHistory } from './read-history.ts';
 
-const UNREAD_SECRETS =
+export const UNREAD_SECRETS =
   'Warning: some Secrets could not be read, so copies of their values may remain in other objects and in logs.';
+
+export function cleanerOf(
+  history: History,
+  secrets: readonly (object | undefined)[],
+  members: readonly { readonly name: string }[],
+): Cleaner {
+  return new Cleaner(
+    [...history.versions.map(({ object }) => object), ...secrets].filter((object) => object !== undefined),
+    [...apiWords(), ...history.kinds.map(({ resource }) => resource), ...members.map(({ name }) => name)],
+  );
+}
 
 /**
  * Returns the recording with its secrets redacted. `secrets` contains versions of Secret objects, including versions that the recording
@@ -12,10 +23,7 @@ const UNREAD_SECRETS =
  */
 export function cleanRecording(raw: Recording, secrets: readonly (object | undefined)[]): Recording {
   const { history, members, traces } = raw;
-  const cleaner = new Cleaner(
-    [...history.versions.map(({ object }) => object), ...secrets].filter((object) => object !== undefined),
-    [...apiWords(), ...history.kinds.map(({ resource }) => resource), ...members.map(({ name }) => name)],
-  );
+  const cleaner = cleanerOf(history, secrets, members);
   const writtenMs = new Map(
     traces.steps.map(({ revision = 0, atMs, admitMs = 0, storeMs = 0 }) => [
       revision,

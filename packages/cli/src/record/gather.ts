@@ -23,7 +23,7 @@ import { readHistory, SECRET_TYPE } from './read-history.ts';
 import { memberLogs, podLogs } from './read-logs.ts';
 import { openStore } from './store-source.ts';
 
-const NO_HISTORY: History = { first: 1, last: 1, kinds: [], versions: [] };
+export const NO_HISTORY: History = { first: 1, last: 1, kinds: [], versions: [] };
 const NO_TRACES: Recording['traces'] = { steps: [], missing: [], cursor: '' };
 /** The maximum number of placement tables that the scheduler keeps. */
 const TABLES_MAX = 1000;
@@ -150,7 +150,7 @@ function recordedMember(
   };
 }
 
-async function presentSecrets(lab: OpenLab): Promise<object[]> {
+export async function presentSecrets(lab: OpenLab): Promise<object[]> {
   const { items } = JSON.parse(await readApiText(lab, '/api/v1/secrets')) as { items: object[] };
   return items.map((item) => ({ ...item, ...SECRET_TYPE }));
 }

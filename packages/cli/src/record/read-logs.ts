@@ -5,7 +5,7 @@ import { isMemberPod, type Pod } from '@kubelab/api';
 import { errorMessage, harmless } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { someOf } from '@kubelab/inspect/plain-text';
-import { lastLines, LEFT_OUT, type RecordedLog } from '@kubelab/inspect/recording';
+import { lastLines, type RecordedLog } from '@kubelab/inspect/recording';
 import type { OpenLab } from '@kubelab/lab';
 import { joinCriLines, type RemovedLog } from '../core/merge-lines.ts';
 
@@ -39,8 +39,7 @@ export async function memberLogs(lab: OpenLab, { tell }: LogOptions): Promise<Re
   const lengthMax = shareOf(commands.length);
   const logs = await eachOf(commands, async ({ name, words }) => {
     const { text, isOk } = await outputOf(words, lengthMax);
-    // Redact the access key from the URL that the dashboard logs, because it would give a reader access to the lab.
-    if (isOk) return [{ name, text: text.replaceAll(/(?<=\/\?key=)[\w.%-]+/g, LEFT_OUT) }];
+    if (isOk) return [{ name, text }];
     tell(`The log of ${name} is missing: ${text.trim().slice(-200) || 'reading it timed out'}`);
     return [];
   });

@@ -1,9 +1,10 @@
 /** Formats a failing run and a baseline run side by side: their objects, and the operator's requests around the time of the fault. */
 import { yamlLibrary } from '@kubelab/api/server';
-import { Cleaner } from '@kubelab/inspect/recording';
+import type { Cleaner } from '@kubelab/inspect/recording';
 import type { Baseline } from './checks.ts';
 import type { Evidence } from './findings.ts';
 import { Outcome } from './outcome.ts';
+import { cleanerOf } from './redact.ts';
 import type { Request, Run } from './run.ts';
 import { aligned, columns, type Row, unified } from './side-by-side.ts';
 import type { Symptom } from './symptom.ts';
@@ -21,9 +22,7 @@ export function compareRuns(
 ): Pick<Evidence, 'comparison' | 'failedWrites'> {
   const trial = new Outcome(run, naming, ignores);
   const usual = outcomes[0] ?? trial;
-  const cleaner = new Cleaner(
-    [usual.run, run].flatMap(({ initial, changes }) => [...initial, ...changes.map(({ object }) => object)]),
-  );
+  const cleaner = cleanerOf([usual.run, run]);
   const ids = [...new Set(symptoms.flatMap(({ object }) => object ?? []))].slice(0, OBJECTS_MAX);
   const objects = ids.flatMap((id) => [
     '',

@@ -12,7 +12,7 @@ export interface Subject {
   readonly manifests?:
     | {
         readonly sources: readonly string[];
-        /** The manifests that were read from standard input, if one of the sources is `-`. */
+        /** The manifests that were read from standard input, if one of the sources is `-`. Only old files have them. */
         readonly stdin?: string | undefined;
         readonly deployment?: string | undefined;
         readonly hostNetwork?: boolean | undefined;
@@ -43,7 +43,10 @@ export interface Replay extends Subject {
 }
 
 export function replayText(replay: Replay, summary: string, symptom?: Symptom): string {
-  return `${JSON.stringify({ kind: 'CrashtestReplay', format: REPLAY_FORMAT, summary, symptom, ...replay }, undefined, 2)}\n`;
+  // Piped manifests are left out, because they often contain Secrets and passwords.
+  const manifests = replay.manifests && { ...replay.manifests, stdin: undefined };
+  const file = { kind: 'CrashtestReplay', format: REPLAY_FORMAT, summary, symptom, ...replay, manifests };
+  return `${JSON.stringify(file, undefined, 2)}\n`;
 }
 
 /** Parses a replay file. Throws a descriptive error if the file is invalid. */

@@ -48,6 +48,8 @@ const PATTERNS = [
   /:\/\/[^\s:/@]{0,256}:(?!\d+[/?])(?<value>[^\s"]{1,256})@(?!sha256:)/dg,
   // A token in the user name part of a URL, as in `https://TOKEN@host`.
   /\bhttps?:\/\/(?<value>[^\s:/@"]{1,256})@/dg,
+  // The access key in the dashboard's URL.
+  /\/\?key=(?<value>[\w.%-]+)/dg,
   // The connection string of Go's MySQL driver.
   /\w:(?<value>[^\s"]{1,256})@(?:tcp|unix)\(/dg,
   // A password field in a struct that a Go program has printed.
