@@ -105,7 +105,7 @@ ln -s ../proc/self/mounts mtab
 must cd ..
 
 layers=
-for path in $program_folders $package_databases; do allow "$path"; done
+for path in $program_folders $package_databases ${XTABLES_LIBDIR:-}; do allow "$path"; done
 
 # kubelab is either installed in a node_modules folder, or runs from a checkout, which also has the user's other files.
 own_code=$(readlink -f "$scripts/../../../../..")
