@@ -143,12 +143,12 @@ test('a node gets such an image from the host, by tag or by digest', async () =>
   await assertRuns(pinned, 'Always', 'pinned', FROM_HOST);
 });
 
-test('Always runs what was last pushed, until the image is built locally', async () => {
+test('Always runs what was last pushed, even if the image has since been built locally', async () => {
   const image = await pulled('team');
   await publish('team', 'pushed');
   await assertRuns(image, 'Always', 'pushed', FROM_REGISTRY);
   await build(image, 'built');
-  await assertRuns(image, 'Always', 'built', FROM_HOST);
+  await assertRuns(image, 'Always', 'pushed', FROM_REGISTRY);
 });
 
 test('a local app:latest runs without a registry, and the latest build or load wins', async () => {

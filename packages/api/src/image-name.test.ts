@@ -6,6 +6,7 @@ for (const [image, parts, full] of [
   ['nginx', ['docker.io', 'library/nginx'], 'docker.io/library/nginx:latest'],
   ['nginx:1.2', ['docker.io', 'library/nginx', '1.2'], 'docker.io/library/nginx:1.2'],
   ['docker.io/nginx', ['docker.io', 'library/nginx'], 'docker.io/library/nginx:latest'],
+  ['index.docker.io/nginx', ['docker.io', 'library/nginx'], 'docker.io/library/nginx:latest'],
   ['team/app:RC1', ['docker.io', 'team/app', 'RC1'], 'docker.io/team/app:RC1'],
   ['my.app', ['docker.io', 'library/my.app'], 'docker.io/library/my.app:latest'],
   ['localhost:5000', ['docker.io', 'library/localhost', '5000'], 'docker.io/library/localhost:5000'],

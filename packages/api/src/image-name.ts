@@ -15,7 +15,8 @@ const PARTS = /^(?:(localhost|[^/]*[.:A-Z][^/]*)\/)?([^:@]*)(?::([^@]*))?(?:@(.*
 
 /** Splits a name, and fills in the default registry. It accepts any text, and does not validate the parts. */
 export function parseImageName(image: string): ImageName {
-  const [, registry = DEFAULT_REGISTRY, path = '', tag, digest] = PARTS.exec(image) ?? [];
+  const [, host = DEFAULT_REGISTRY, path = '', tag, digest] = PARTS.exec(image) ?? [];
+  const registry = host === 'index.docker.io' ? DEFAULT_REGISTRY : host;
   const isOfficial = registry === DEFAULT_REGISTRY && !path.includes('/');
   return { registry, path: isOfficial ? `library/${path}` : path, tag, digest };
 }
@@ -23,6 +24,11 @@ export function parseImageName(image: string): ImageName {
 /** Returns `quay.io` for `quay.io/a/b:1`, and `docker.io` for `nginx`. */
 export function registryOf(image: string): string {
   return parseImageName(image).registry;
+}
+
+/** Reports whether the name begins with a registry. podman puts `localhost/` before the names of local builds. */
+export function namesRegistry(image: string): boolean {
+  return (PARTS.exec(image)?.[1] ?? 'localhost') !== 'localhost';
 }
 
 /** Returns the full name without a tag or digest: `docker.io/library/nginx` for `nginx:1`. */

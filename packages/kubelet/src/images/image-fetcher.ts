@@ -1,8 +1,9 @@
 import { aggregateMessages } from '@kubelab/api';
-import { classifyPullError } from '@kubelab/api/pull-error';
+import { namesRegistry } from '@kubelab/api/image-name';
+import { classifyPullError, isRejection } from '@kubelab/api/pull-error';
 import { errorMessage } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
-import type { PullSecret } from '../core/credentials.ts';
+import { NODE_UID, type PullSecret } from '../core/credentials.ts';
 import { registryOf } from '../core/image-names.ts';
 import type { CacheAnswer, ImageCopy, ImageScope, ImageSource } from '../core/image-source.ts';
 import { ARCH, type ImageInfo, type OnPullProgress, PULL_SILENCE_MS } from '../core/runtime.ts';
@@ -13,7 +14,7 @@ import type { PullQueue } from './pull-queue.ts';
 import type { PullRecords } from './pull-records.ts';
 
 /** The values of `--host-images`. */
-export const HOST_IMAGES = ['registry', 'shared', 'fallback'] as const;
+export const HOST_IMAGES = ['registry', 'shared', 'fallback', 'pulled'] as const;
 
 export interface ImageFetcherOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
   readonly sources: readonly ImageSource[];
@@ -40,7 +41,7 @@ interface UsableImage extends WantedImage {
 /** The copy of an image in the first source that has one. */
 export interface Offer extends ImageCopy {
   readonly source: string;
-  /** True if the copy is only a fallback, because the registry may have a newer or a native image. */
+  /** True if the copy is only a fallback, because the registry may reject the pull, or have a newer or a native image. */
   readonly isRegistryFirst: boolean;
 }
 
@@ -72,19 +73,45 @@ export class ImageFetcher {
     this.#cache = cache && new CachedPulls(options, cache);
   }
 
-  async offer({ image, policy }: WantedImage): Promise<Offer | undefined> {
+  async offer(wanted: WantedImage): Promise<Offer | undefined> {
+    const { image } = wanted;
     for (const source of this.#options.sources) {
       try {
-        const copy = await lookUp(source, image);
+        const copy = await this.#copyIn(source, image, 'all');
         if (copy === undefined) continue;
-        const mayDiffer = (policy === 'Always' && !image.includes('@')) || isForeign(copy);
-        const isRegistryFirst = mayDiffer && (await source.isFromRegistry?.(image)) === true;
+        const isRegistryFirst = await this.#isRegistryFirst(wanted, copy, source);
         return { ...copy, source: describe(copy, source), isRegistryFirst };
       } catch (err) {
         this.#options.log.warn('image source failed', { source: source.name, image, err });
       }
     }
     return undefined;
+  }
+
+  /** A copy that came from a registry only saves the download. With `Always`, so does any copy whose name has a registry. */
+  async #isRegistryFirst(
+    { image, policy }: WantedImage,
+    copy: ImageCopy,
+    source: ImageSource,
+  ): Promise<boolean> {
+    if (copy.id === ANY_ID) return false;
+    if (policy === 'Always' && namesRegistry(image)) return true;
+    const isNodesOwn = this.#options.hostImages === 'shared' && policy !== 'Always' && !isForeign(copy);
+    return !isNodesOwn && (await source.isFromRegistry?.(image)) === true;
+  }
+
+  /** Returns the source's copy, and the scope in which it is found. With `pulled`, the host's own builds do not count. */
+  async #copyIn(
+    source: ImageSource,
+    image: string,
+    scope: ImageScope,
+  ): Promise<(ImageCopy & { scope: ImageScope }) | undefined> {
+    const copy = await lookUp(source, image, scope);
+    const mayBeBuild =
+      this.#options.hostImages === 'pulled' && scope === 'all' && copy?.contents !== undefined;
+    if (mayBeBuild && (await source.isFromRegistry?.(image)) !== true)
+      return this.#copyIn(source, image, 'loaded');
+    return copy && { ...copy, scope };
   }
 
   /** Reports whether the runtime's image is to be kept, although a source offers one. */
@@ -133,11 +160,13 @@ export class ImageFetcher {
       return (await load()) ?? (await this.#pull(usable, await this.#cache?.resolve(image)));
     } catch (error) {
       const why = errorMessage(error);
-      if (offer?.isRegistryFirst) {
+      const kind = classifyPullError(image, why);
+      // If the registry has no image for this platform, the copy may still run with emulation.
+      if (offer?.isRegistryFirst && (!isRejection(kind) || (kind === 'platform' && isForeign(offer)))) {
         const source = await keepOrLoad();
         if (source !== undefined) return `${source}, because the pull from the registry failed: ${why}`;
       }
-      const isLimited = classifyPullError(image, why) === 'rate-limit' && this.#options.sources.length > 0;
+      const isLimited = kind === 'rate-limit' && this.#options.sources.length > 0;
       const wayOut =
         `nodes pull without the host's credentials: run "docker login" and "docker pull ${image}" on the host, ` +
         'or "kubelab load" with an archive, and all nodes will get the image from there';
@@ -149,11 +178,11 @@ export class ImageFetcher {
   async load(image: string, scope: ImageScope, failures: string[] = []): Promise<string | undefined> {
     const { runtime, sources, records, log } = this.#options;
     for (const source of sources) {
-      let copy: ImageCopy | undefined;
+      let copy;
       try {
-        copy = await lookUp(source, image, scope);
+        copy = await this.#copyIn(source, image, scope);
         if (copy === undefined) continue;
-        await runtime.loadImage(await source.archive(image, scope), image);
+        await runtime.loadImage(await source.archive(image, copy.scope), image);
         const info = await runtime.imageStatus(image);
         if (info === undefined) throw new Error('the loaded archive does not contain the image');
         await records?.recordLoaded(info.id);
@@ -179,7 +208,9 @@ export class ImageFetcher {
     if (skipReason !== undefined) throw new Error(skipReason);
 
     const answer = await this.#cache?.resolve(image);
-    if (!isForeign(offer) && hasDigest(offer, answer)) {
+    // The cache asks without credentials, but the registry may reject those of the pod.
+    const hasSecret = (await wanted.secrets).some(({ uid }) => uid !== NODE_UID);
+    if (!isForeign(offer) && !hasSecret && hasDigest(offer, answer)) {
       // An earlier pull may have brought another version, which the tag no longer points to.
       if (this.#fetched.get(image)?.isPulled) this.#fetched.delete(image);
       const source = await keepOrLoad();

@@ -53,7 +53,10 @@ function source(name: string, images: Record<string, string>): ImageSource {
   };
 }
 
-function setUp(sources: ImageSource[] = [], hostImages: 'registry' | 'shared' | 'fallback' = 'registry') {
+function setUp(
+  sources: ImageSource[] = [],
+  hostImages: 'registry' | 'shared' | 'fallback' | 'pulled' = 'registry',
+) {
   const clock = new FakeClock();
   const runtime = new ImageStore({ clock, podCidr: () => undefined });
   const events: string[] = [];
@@ -202,12 +205,50 @@ test('an image with a fallback waits only once in five minutes for a registry th
   }
 });
 
-test('IfNotPresent tries the registry first only if the copy is for another architecture', async () => {
+test("a copy of a registry's image is only a fallback, unless the node shares the host's images", async () => {
   const native = setUp([pulledOnHost]);
-  const foreign = setUp([{ ...pulledOnHost, lookUp: async () => ({ id: 'old', architecture: 's390x' }) }]);
-  for (const { ensure } of [native, foreign]) await ensure('a', 'IfNotPresent');
-  assert.deepEqual([native.runtime.done, foreign.runtime.done], [['load a'], ['pull a', 'load a']]);
+  const shared = setUp([pulledOnHost], 'shared');
+  const foreign = setUp(
+    [{ ...pulledOnHost, lookUp: async () => ({ id: 'old', architecture: 's390x' }) }],
+    'shared',
+  );
+  for (const { ensure } of [native, shared, foreign]) await ensure('a', 'IfNotPresent');
+  assert.deepEqual(
+    [native, shared, foreign].map(({ runtime }) => runtime.done.join()),
+    ['pull a,load a', 'load a', 'pull a,load a'],
+  );
   assert.match(foreign.messages.at(-1) ?? '', /built for s390x/);
+});
+
+for (const [image, isFromRegistry, policy, starts] of [
+  ['team/private', true, 'Always', false],
+  ['team/private', true, 'IfNotPresent', false],
+  ['example.com/unpushed', false, 'Always', false],
+  ['example.com/unpushed', false, 'IfNotPresent', true],
+  ['web:1', false, 'Always', true],
+  ['localhost/web:1', false, 'Always', true],
+] as const)
+  test(`if the registry rejects ${image}, the host's copy ${starts ? 'starts' : 'does not start'} with ${policy}`, async () => {
+    for (const why of ['401 Unauthorized', 'manifest unknown']) {
+      const { runtime, ensure } = setUp([
+        { ...source('the host', { [image]: 'id' }), isFromRegistry: async () => isFromRegistry },
+      ]);
+      runtime.pullImage = () => Promise.reject(new Error(why));
+      if (starts) assert.equal((await ensure(image, policy)).id, 'id');
+      else await assert.rejects(ensure(image, policy), { reason: 'ErrImagePull', message: why });
+    }
+  });
+
+test('as with kind, a build on the host has to be loaded', async () => {
+  const loaded: Record<string, string> = {};
+  const host: ImageSource = {
+    ...source('the host', loaded),
+    lookUp: async (image, scope) =>
+      scope === 'loaded' ? loaded[image] : { id: 'built', contents: 'layers' },
+  };
+  await assert.rejects(setUp([host], 'pulled').ensure('web:1', 'IfNotPresent'), { reason: 'ErrImagePull' });
+  loaded['web:1'] = 'loaded';
+  assert.equal((await setUp([host], 'pulled').ensure('web:1', 'IfNotPresent')).id, 'loaded');
 });
 
 test('an image is loaded only once, even if the runtime gives it a different id', async () => {

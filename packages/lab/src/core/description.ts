@@ -202,8 +202,8 @@ export interface LabDescription extends DriverCapabilities, PresetCapabilities, 
   readonly canShowDnsDeployment: boolean;
   /** Whether the API server has the built-in metrics API. */
   readonly canServeMetricsApi: boolean;
-  /** How nodes use the host's images, if the lab imitates Docker Desktop (`shared`) or minikube (`fallback`). */
-  readonly hostImages: 'shared' | 'fallback' | undefined;
+  /** How nodes use the host's images, if the lab imitates Docker Desktop (`shared`), minikube (`fallback`) or kind (`pulled`). */
+  readonly hostImages: 'shared' | 'fallback' | 'pulled' | undefined;
   /** The type of the key that signs service account tokens. An EC key is much faster to generate. */
   readonly tokenKey: 'ec' | 'rsa';
   /** For a node that joined another lab, the addresses of that lab. Undefined for a lab that runs its own control plane. */
@@ -258,7 +258,7 @@ function resolve(plan: LabPlan): LabDescription {
     hasBuiltInRoles: isOwn('apiserver'),
     canShowDnsDeployment: isOwn('controller-manager'),
     keepsPodsWithoutNode: isOwn('controller-manager'),
-    hostImages: HOST_IMAGES[plan.storageProvisioner ?? ''],
+    hostImages: plan.kindCluster !== undefined ? 'pulled' : HOST_IMAGES[plan.storageProvisioner ?? ''],
     tokenKey: plan.light === true ? 'ec' : 'rsa',
     remote: plan.joined,
   };

@@ -10,7 +10,7 @@ import { certificatesIn } from './authorities.ts';
 /** The content of a node's `node.json`: the registry settings of its engine, and the host folders to mount. */
 export interface EngineSettings extends Pick<RegistrySettings, 'hostMirrors' | 'hostsDir' | 'unverified'> {
   /** The kubelet's `--host-images`. */
-  readonly hostImages?: 'shared' | 'fallback' | undefined;
+  readonly hostImages?: 'shared' | 'fallback' | 'pulled' | undefined;
   readonly mounts?: readonly NodeMount[] | undefined;
   readonly registryMirrors?: readonly string[] | undefined;
   readonly insecureRegistries?: readonly string[] | undefined;
