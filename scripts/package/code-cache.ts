@@ -1,5 +1,5 @@
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { cachedDataVersionTag } from 'node:v8';
 import { crc32 } from 'node:zlib';
 import { attempt } from '../../packages/component-base/src/errors.ts';
@@ -65,7 +65,12 @@ export class CodeCache {
   prepare(): boolean {
     const prepared = attempt(() => {
       // Under sudo, a new parent folder would belong to root, and the user could not add a folder to it.
-      if (!fs.existsSync(this.#own)) fs.mkdirSync(this.#own, { mode: 0o755 });
+      if (!fs.existsSync(this.#own)) {
+        fs.mkdirSync(this.#own, { mode: 0o755 });
+        // The bundle's owner must be able to delete root's files with it.
+        const { uid, gid } = fs.statSync(dirname(this.#own));
+        if (this.#uid === ROOT_UID && uid !== ROOT_UID) fs.lchownSync(this.#own, uid, gid);
+      }
       fs.accessSync(this.#own, fs.constants.W_OK);
       return !fs.existsSync(join(this.#own, FINAL_FILE));
     });

@@ -1,5 +1,6 @@
 import { readdir, rename, rm, stat, symlink, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
+import { expecting } from '../../packages/component-base/src/errors.ts';
 
 /** How long a bundle is kept after it was replaced, because running members still load chunks from it. */
 const KEPT_MS = 30 * 24 * 3_600_000;
@@ -8,9 +9,9 @@ const KEPT_MS = 30 * 24 * 3_600_000;
 export async function switchBundle(folder: string, name: string): Promise<void> {
   const current = join(folder, 'current');
   const now = new Date();
-  await utimes(current, now, now).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'ENOENT') throw error;
-  });
+  // What an earlier `sudo` has created may belong to root. Only root can then change or delete it.
+  const ifNotOurs = expecting('ENOENT', 'EACCES', 'EPERM', 'ENOTEMPTY');
+  await utimes(current, now, now).catch(ifNotOurs);
 
   const link = join(folder, `${name}.${process.pid}.link`);
   await symlink(name, link);
@@ -21,6 +22,7 @@ export async function switchBundle(folder: string, name: string): Promise<void> 
     if (entry === 'current' || entry === name) continue;
     // The entry may have disappeared, because another lab may have just renamed it.
     const found = await stat(path).catch(() => undefined);
-    if (found !== undefined && Date.now() - found.mtimeMs > KEPT_MS) await rm(path, { recursive: true });
+    if (found !== undefined && Date.now() - found.mtimeMs > KEPT_MS)
+      await rm(path, { recursive: true }).catch(ifNotOurs);
   }
 }
