@@ -28,7 +28,9 @@ test('the changing errors of a server that is starting make one line, and a time
     tell: (line: string) => lines.push(line),
   };
   let tries = 0;
-  const check = () => Promise.reject(new Error(`/api/v1/nodes: 503 {"try":${++tries}}`));
+  const refused = Object.assign(new Error('connect ECONNREFUSED 127.0.0.1:6443'), { code: 'ECONNREFUSED' });
+  const check = () =>
+    Promise.reject(++tries === 1 ? refused : new Error(`/api/v1/nodes: 503 {"try":${tries}}`));
   await assert.rejects(until('nodes', waiter as unknown as Waiter, check), /503 \{"try":\d+\}$/);
   assert.deepEqual(lines, ['the API server is not responding yet']);
 });

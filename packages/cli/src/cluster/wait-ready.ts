@@ -91,15 +91,15 @@ export async function until(
 }
 
 /**
- * Returns an error's message for the progress line. ECONNRESET is expected, because the load balancer closes connections until an API
- * server is ready. Node.js has two different messages for it, so one fixed message is used instead.
+ * Returns an error's message for the progress line. Connections are refused until the API server listens, and the load
+ * balancer closes them until one is ready. Node.js has two different messages for ECONNRESET, so a fixed one is used instead.
  */
 function reasonOf(error: unknown): string {
   if (error instanceof WaitFailure) throw error;
-  const isClosed = (error as NodeJS.ErrnoException).code === 'ECONNRESET';
+  const { code } = error as NodeJS.ErrnoException;
   const message = errorMessage(error);
-  if (isClosed) return NO_API;
-  return /: 50[0-4] /.test(message) ? `${NO_API}: ${message}` : message;
+  if (code === 'ECONNRESET') return NO_API;
+  return code === 'ECONNREFUSED' || /: 50[0-4] /.test(message) ? `${NO_API}: ${message}` : message;
 }
 
 /** Extracts the operating system's error from gRPC's message about a failed connection. */
