@@ -55,10 +55,7 @@ export class MetricsClient {
     const metrics = new Map<string, PodMetric>();
     for (const { metadata, timestamp, window, containers } of items) {
       const counted = containers.filter((one) => container === undefined || one.name === container);
-      if (counted.length === 0 && container !== undefined)
-        throw new Error(
-          `failed to get container metrics: container ${container} not present in metrics for pod ${namespace}/${metadata.name}`,
-        );
+      // Such a pod counts as one without metrics, for example while its container restarts.
       if (counted.length === 0 || counted.some(({ usage }) => usage[name] === undefined)) continue;
       const value = counted.reduce((total, { usage }) => total + cpuMillis(usage[name] ?? 0), 0);
       metrics.set(metadata.name, {
