@@ -228,7 +228,7 @@ test("no field is listed as unimplemented in GAPS if a component's code already 
 });
 
 test('every event listed for an unimplemented field is emitted by some component', () => {
-  const components = COMPONENTS.map(wordsOf);
+  const components = [...COMPONENTS, 'api/network'].map(wordsOf);
   const unknown = GAPS.filter(({ event, isEventOnly }) =>
     event === undefined ? isEventOnly : !components.some((code) => code.has(event)),
   );

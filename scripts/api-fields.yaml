@@ -43,6 +43,7 @@ api/helpers:
   PersistentVolumeSpec: accessModes capacity storageClassName volumeAttributesClassName
   PodSpec: nodeSelector overhead
   ResourceV1beta2DeviceTaint: effect key value
+  ServicePort: targetPort
   StorageClass: allowedTopologies
   Taint: effect key value
   Toleration: effect key operator value
@@ -371,7 +372,7 @@ controller-manager/shared:
   DaemonSetSpec: revisionHistoryLimit
   OwnerReference: controller
   PodTemplateSpec: metadata spec
-  ServicePort: appProtocol targetPort
+  ServicePort: appProtocol
   ServiceSpec: selector
   StatefulSetSpec: revisionHistoryLimit
 
@@ -585,6 +586,7 @@ scheduler/filters:
   VolumeNodeAffinity: required
 
 scheduler/optional/csi:
+  CSIDriverSpec: preventPodSchedulingIfMissing
   CSINodeDriver: allocatable name
   CSINodeSpec: drivers
   VolumeNodeResources: count

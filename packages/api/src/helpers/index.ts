@@ -10,6 +10,7 @@ export * from './node-affinity.ts';
 export * from './object-key.ts';
 export * from './owners.ts';
 export * from './own-value.ts';
+export * from './pod-references.ts';
 export * from './pod-resources.ts';
 export * from './pods.ts';
 export * from './query-boolean.ts';

@@ -1,4 +1,5 @@
 import {
+  apiReferenceOf,
   errors,
   isMirrorPod,
   type KubeObject,
@@ -11,7 +12,6 @@ import {
   type TokenRequest,
 } from '@kubelab/api';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
-import { apiReferenceOf } from '../authz/node.ts';
 import { type AdmissionPlugin, type Attributes, refused } from '../contracts/admission.ts';
 import { nodeOf } from '../core/user.ts';
 import type { Lookup } from '../objects/lookup.ts';

@@ -1,6 +1,5 @@
-import { type Container, isMirrorPod, type Pod, ServiceAccount, type Volume } from '@kubelab/api';
+import { type Container, isMirrorPod, type Pod, secretsOf, ServiceAccount, type Volume } from '@kubelab/api';
 import { type Clock, type Random, randomSuffix } from '@kubelab/component-base';
-import { secretsOf } from '../authz/node.ts';
 import { type AdmissionPlugin, type Attributes, isCoreObject, refused } from '../contracts/admission.ts';
 import type { Lookup } from '../objects/lookup.ts';
 import { unlistedSecret } from './mountable-secrets.ts';

@@ -1,11 +1,12 @@
 import {
   claimNamesOf,
+  configMapsOf,
   parseFieldSelector,
   PersistentVolume,
   Pod,
   qualifiedResource,
   ResourceSlice,
-  type Volume,
+  secretsOf,
   VolumeAttachment,
 } from '@kubelab/api';
 import { attempt } from '@kubelab/component-base';
@@ -217,81 +218,11 @@ function selectsNode(selector: string | undefined, node: string): boolean {
   return attempt(() => parseFieldSelector(selector).exact('spec.nodeName')) === node;
 }
 
-/** Returns the names of all Secrets that the pod references in any field. */
-export function secretsOf(pod: Pod): Set<string> {
-  const { imagePullSecrets = [], volumes = [] } = pod.spec;
-  return setOfNames([
-    ...imagePullSecrets.map(({ name }) => name),
-    ...envReferences(pod, 'secret'),
-    ...volumes.flatMap(volumeSecrets),
-  ]);
-}
-
-export function configMapsOf(pod: Pod): Set<string> {
-  const sources = (pod.spec.volumes ?? []).flatMap((volume) => [
-    volume,
-    ...(volume.projected?.sources ?? []),
-  ]);
-  return setOfNames([...envReferences(pod, 'configMap'), ...sources.map(({ configMap }) => configMap?.name)]);
-}
-
-function setOfNames(names: readonly (string | undefined)[]): Set<string> {
-  return new Set(names.filter((name): name is string => Boolean(name)));
-}
-
-/** Returns the resource type of the first API object that the pod references. Mirror pods must not reference API objects. */
-export function apiReferenceOf(pod: Pod): string | undefined {
-  const { serviceAccountName, resourceClaims = [], volumes = [] } = pod.spec;
-  const sources = volumes.flatMap(({ projected }) => projected?.sources ?? []);
-  const found: readonly (readonly [resource: string, isFound: boolean])[] = [
-    ['serviceaccounts', Boolean(serviceAccountName)],
-    ['secrets', secretsOf(pod).size > 0],
-    ['configmaps', configMapsOf(pod).size > 0],
-    ['persistentvolumeclaims', claimNamesOf(pod).length > 0],
-    ['clustertrustbundles', sources.some(({ clusterTrustBundle }) => clusterTrustBundle !== undefined)],
-    ['podcertificates', sources.some(({ podCertificate }) => podCertificate !== undefined)],
-    ['resourceclaims', resourceClaims.length > 0],
-  ];
-  return found.find(([, isFound]) => isFound)?.[0];
-}
-
 /** Returns the names of the ResourceClaims that the pod references or that were generated for it. */
 function resourceClaimsOf({ spec, status }: Pod): Set<string | undefined> {
   const claims = [...(spec.resourceClaims ?? []), ...(status?.resourceClaimStatuses ?? [])];
   const extended = status?.extendedResourceClaimStatus?.resourceClaimName;
   return new Set([...claims.map(({ resourceClaimName }) => resourceClaimName), extended]);
-}
-
-function envReferences({ spec }: Pod, kind: 'secret' | 'configMap') {
-  const containers = [
-    ...(spec.initContainers ?? []),
-    ...spec.containers,
-    ...(spec.ephemeralContainers ?? []),
-  ];
-  return containers.flatMap((container) => [
-    ...(container.envFrom ?? []).map((from) =>
-      kind === 'secret' ? from.secretRef?.name : from.configMapRef?.name,
-    ),
-    ...(container.env ?? []).map(({ valueFrom }) =>
-      kind === 'secret' ? valueFrom?.secretKeyRef?.name : valueFrom?.configMapKeyRef?.name,
-    ),
-  ]);
-}
-
-function volumeSecrets(volume: Volume): (string | undefined)[] {
-  return [
-    volume.secret?.secretName,
-    ...(volume.projected?.sources ?? []).map((source) => source.secret?.name),
-    volume.azureFile?.secretName,
-    volume.cephfs?.secretRef?.name,
-    volume.cinder?.secretRef?.name,
-    volume.csi?.nodePublishSecretRef?.name,
-    volume.flexVolume?.secretRef?.name,
-    volume.iscsi?.secretRef?.name,
-    volume.rbd?.secretRef?.name,
-    volume.scaleIO?.secretRef?.name,
-    volume.storageos?.secretRef?.name,
-  ];
 }
 
 /** Returns the Secrets, as `namespace/name`, that a kubelet needs to mount a PersistentVolume. Those of the CSI controller are left out. */

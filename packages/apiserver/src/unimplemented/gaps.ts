@@ -131,15 +131,6 @@ export const GAPS: readonly Gap[] = [
     event: 'FailedMount',
   },
   {
-    types: ['PersistentVolumeSpec'],
-    fields: ['mountOptions'],
-    when: {
-      text: 'for local directories',
-      matches: (_, { local }) => local !== undefined && !(local as { path: string }).path.startsWith('/dev/'),
-    },
-    instead: 'the options apply only if the path is a device or a disk image',
-  },
-  {
     types: ['PersistentVolumeClaimSpec'],
     fields: ['dataSource', 'dataSourceRef', 'selector'],
     instead: 'the built-in provisioners create no volume; CSI drivers and existing volumes are not affected',
@@ -148,19 +139,9 @@ export const GAPS: readonly Gap[] = [
   },
   {
     types: ['StorageClass'],
-    fields: ['mountOptions', 'parameters'],
+    fields: ['parameters'],
     when: forBuiltInDriver('provisioner'),
     instead: 'volumes are plain directories',
-  },
-  {
-    types: ['StorageClass'],
-    fields: ['allowedTopologies'],
-    when: {
-      text: 'for its built-in provisioners with Immediate binding',
-      matches: (_, { provisioner, volumeBindingMode }) =>
-        BUILT_IN_DRIVER.test(String(provisioner)) && volumeBindingMode === 'Immediate',
-    },
-    instead: 'volumes are created on any node, so use WaitForFirstConsumer',
   },
   {
     types: ['VolumeAttributesClass'],
@@ -178,12 +159,6 @@ export const GAPS: readonly Gap[] = [
     types: ['CSIDriverSpec'],
     fields: ['nodeAllocatableUpdatePeriodSeconds'],
     instead: "a node's volume limit is read only when the driver registers",
-  },
-  {
-    types: ['CSIDriverSpec'],
-    fields: ['preventPodSchedulingIfMissing'],
-    when: is(true),
-    instead: 'pods are also scheduled to nodes without the driver',
   },
 
   // Other kinds

@@ -30,8 +30,6 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   KubeletTracing: `${CONFIG} \`tracing\`.`,
   MutableCSINodeAllocatableCount: 'The kubelet does not refresh the volume limit in a CSINode periodically.',
   NodeSwap: `Containers with a memory limit never use swap. ${CONFIG} \`memorySwap\`.`,
-  PreventStaticPodAPIReferences:
-    'Only service accounts and Secret, ConfigMap, projected and claim volumes are rejected.',
   SELinuxChangePolicy: SELINUX,
   SELinuxMountReadWriteOncePod: SELINUX,
   StaleControllerConsistencyDaemonSet: STALE,

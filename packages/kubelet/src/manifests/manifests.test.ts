@@ -70,8 +70,12 @@ test('an invalid manifest is reported with the reason', async () => {
     ['', /empty/],
     [MANIFEST.replace('containers', 'containerz'), /spec\.containers: Required value/],
     [MANIFEST.replace('kind: Pod', 'kind: Service'), /Service/],
-    [`${MANIFEST}  serviceAccountName: robot\n`, /service accounts/],
-    [`${MANIFEST}  volumes: [{name: s, secret: {secretName: s}}]\n`, /API objects, as volume "s"/],
+    [`${MANIFEST}  serviceAccountName: robot\n`, /may not reference serviceaccounts/],
+    [`${MANIFEST}  volumes: [{name: s, secret: {secretName: s}}]\n`, /may not reference secrets/],
+    [
+      MANIFEST.replace('{name: web,', '{envFrom: [{configMapRef: {name: c}}], name: web,'),
+      /may not reference configmaps/,
+    ],
   ];
   for (const [text, problem] of cases) await assert.rejects(namesOf(Buffer.from(text)), problem, text);
   await assert.rejects(namesOf(Buffer.from([0x61, 0xe9, 0x62])), /not UTF-8/);

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { errors, Pod } from '@kubelab/api';
+import { apiReferenceOf, errors, Pod } from '@kubelab/api';
 import { decodeText } from '@kubelab/component-base/text';
 import { staticPod } from '../core/static-pod.ts';
 import type { PodObject } from '../core/types.ts';
@@ -60,15 +60,7 @@ async function podsOf(text: string, ignored: string[]): Promise<Pod[]> {
  * Returns an error message if a static pod refers to API objects. That is not allowed, because it must be able to run without the API
  * server.
  */
-function refusal({ spec }: Pod): string | undefined {
-  if (spec.serviceAccountName !== undefined && spec.serviceAccountName !== '') {
-    return 'spec.serviceAccountName: a static pod may not reference service accounts';
-  }
-  const named = (spec.volumes ?? []).find(
-    ({ secret, configMap, projected, persistentVolumeClaim }) =>
-      (secret ?? configMap ?? projected ?? persistentVolumeClaim) !== undefined,
-  );
-  return named === undefined
-    ? undefined
-    : `spec.volumes: a static pod may not reference API objects, as volume "${named.name}" does`;
+function refusal(pod: Pod): string | undefined {
+  const reference = apiReferenceOf(pod);
+  return reference && `static pods may not reference ${reference}`;
 }

@@ -84,10 +84,22 @@ async function setUpSource(
   const groupId = wasMounted || isReadOnly ? undefined : fsGroup; // VOL-4
   const asDevice = (path: string) =>
     isBlock && devices !== undefined ? devices.open(uid, wanted.name, path) : path;
+  // The mount options of a folder are those of its view. A hollow node mounts nothing.
+  const hasOptions = mountOptions.length > 0 && options.replaceHostPath === undefined;
+  const withOptions = (view: string | undefined): PreparedVolume => {
+    if (view !== undefined) return { path: view, isReadOnly: /(^|,)ro(,|$)/.test(mountOptions.join()) };
+    throw new MountError(
+      `MountVolume.SetUp failed for volume "${volumeName}" : cannot apply mountOptions to a folder that contains mounts or protected paths`,
+    );
+  };
+
   if (csi !== undefined) {
     const deviceBytes = isBlock && devices !== undefined ? storageCapacity(bound.volume) : undefined;
     const own = await labVolumes?.setUp(csi, { groupId, deviceBytes });
-    if (own !== undefined && !isBlock) await views?.showLabVolume(uid, volumeName, own);
+    if (own !== undefined && !isBlock) {
+      const view = await views?.showLabVolume(uid, volumeName, own, mountOptions);
+      if (hasOptions) return withOptions(view);
+    }
     const path =
       own ?? (await options.csi?.()?.setUp(pod, wanted, bound, wasMounted)) ?? missingDriver(csi.driver);
     return { path: await asDevice(path), needsRefresh: own === undefined || deviceBytes !== undefined };
@@ -107,7 +119,8 @@ async function setUpSource(
         mountOptions,
       })
     : await pathOf(bound.volume, options.guard);
-  if (local !== undefined && !isBlock && !isMountable) await views?.showLocalVolume(uid, volumeName, path);
+  const isFolder = local !== undefined && !isBlock && !isMountable;
+  const view = isFolder ? await views?.showLocalVolume(uid, volumeName, path, mountOptions) : undefined;
   // Apply the pod's fsGroup to local volumes only. The ownership of a hostPath volume is never changed.
   if (groupId !== undefined && local !== undefined && !isBlock)
     await takeOwnership(path, groupId, fsGroupChangePolicy, options.log);
@@ -122,6 +135,7 @@ async function setUpSource(
       return true;
     });
   const nodePath = isMountable ? await options.guard.resolve(local.path) : path;
+  if (isFolder && hasOptions) return { ...withOptions(view), nodePath, needsRefresh: canGrow };
   return { path: prepared, nodePath, hostPathType: isMountable ? undefined : type, needsRefresh: canGrow };
 }
 

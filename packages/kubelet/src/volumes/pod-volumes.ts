@@ -4,6 +4,8 @@ export interface PreparedVolume {
   readonly needsRefresh?: boolean;
   /** True for configMap, secret, downwardAPI and projected volumes. */
   readonly hasApiFiles?: boolean;
+  /** True if the volume's mount options make it read-only. A runtime might otherwise mount it writable. */
+  readonly isReadOnly?: boolean;
   /** If a user chose the path, the `hostPath` type that it must have whenever a container starts. */
   readonly hostPathType?: string | undefined;
   /** For a hostPath or local volume, the real path that holds its data on the node. */

@@ -18,9 +18,9 @@ test("HOSTPATH-1 a local volume appears in its pod's folder only if that reveals
 
   // There are always mounts below /dev.
   for (const [index, folder] of [join(root, 'plain'), join(root, 'guarded'), '/dev'].entries())
-    await views.showLocalVolume('u', `v${index}`, folder);
+    await views.showLocalVolume('u', `v${index}`, folder, ['ro', 'noexec']);
   assert.deepEqual(
-    commands().map((line) => line.split(' ').at(-2)),
-    [join(root, 'plain')],
+    commands().map((line) => line.split(' ').slice(-3, -1)),
+    [['ro,noexec', join(root, 'plain')]],
   );
 });

@@ -10,7 +10,7 @@ const CSI = 'kubernetes.io~csi';
 
 /**
  * Shows the folder of a claim among its pod's volumes, where backup tools look for it. Containers mount the
- * folder itself. Upstream's plugins create the same bind mounts.
+ * folder itself, unless the view has mount options. Upstream's plugins create the same bind mounts.
  */
 export class VolumeViews {
   readonly #rootDir: string;
@@ -26,16 +26,22 @@ export class VolumeViews {
     this.#local = new PodMounts(rootDir, 'kubernetes.io~local-volume');
   }
 
-  async showLabVolume(uid: string, volume: string, folder: string): Promise<void> {
-    await this.#csi.setUp(uid, join(volume, 'mount'), (view) => bind(folder, view));
+  showLabVolume(uid: string, volume: string, folder: string, options: readonly string[]): Promise<string> {
+    return this.#csi.setUp(uid, join(volume, 'mount'), (view) => bind(folder, view, options));
   }
 
-  async showLocalVolume(uid: string, volume: string, folder: string): Promise<void> {
+  /** Returns the view, if the folder can have one. */
+  async showLocalVolume(
+    uid: string,
+    volume: string,
+    folder: string,
+    options: readonly string[],
+  ): Promise<string | undefined> {
     // HOSTPATH-1: a view would reveal the protected paths in the folder, and whatever its mounts cover.
     const mounts = mountsWithin(await textOrEmpty('/proc/self/mountinfo'), folder.replace(/\/$/, ''));
     if (mounts.some((point) => point !== folder) || (await this.#guard.hiddenBelow(folder)).length > 0)
-      return;
-    await this.#local.setUp(uid, volume, (view) => bind(folder, view));
+      return undefined;
+    return this.#local.setUp(uid, volume, (view) => bind(folder, view, options));
   }
 
   /** Unmounts the lab's volumes. The volumes of real CSI drivers have a record, and are left to their drivers. */
@@ -47,6 +53,7 @@ export class VolumeViews {
 }
 
 /** The view is private, so that unmounting it cannot unmount anything in the folder. */
-async function bind(folder: string, view: string): Promise<void> {
-  await runCommand('mount', ['--bind', '--make-private', folder, view]);
+async function bind(folder: string, view: string, options: readonly string[]): Promise<void> {
+  const words = options.length === 0 ? [] : ['-o', options.join(',')];
+  await runCommand('mount', ['--bind', '--make-private', ...words, folder, view]);
 }

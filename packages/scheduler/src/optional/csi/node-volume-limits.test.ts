@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CSINode, PersistentVolume, PersistentVolumeClaim } from '@kubelab/api';
+import type { CSIDriver, CSINode, PersistentVolume, PersistentVolumeClaim } from '@kubelab/api';
 import { node, pod, type Placed, run } from '../../testing/fixtures.ts';
 import { nodeVolumeLimits } from './node-volume-limits.ts';
 
@@ -21,4 +21,16 @@ test("a node accepts only as many of a driver's volumes as it can attach", () =>
   const nodes: Placed[] = [[node('a'), other], [node('b'), using('same')], [node('c')]];
   const want = { a: 'node(s) exceed max volume count' };
   assert.deepEqual(run(nodeVolumeLimits, using('p'), nodes, objects), want);
+});
+
+test('a driver can keep its pods off the nodes that lack it', () => {
+  const objects = {
+    volumeClaim: () => claim({}),
+    volume: () => ({ spec: { csi: { driver: 'd', volumeHandle: 'h' } } }) as PersistentVolume,
+    csiDriver: () => ({ spec: { preventPodSchedulingIfMissing: true } }) as CSIDriver,
+    csiNode: (name: string) =>
+      name === 'b' ? ({ spec: { drivers: [{ name: 'd' }] } } as CSINode) : undefined,
+  };
+  const want = { a: 'd CSI driver is not installed on the node' };
+  assert.deepEqual(run(nodeVolumeLimits, using('p'), [[node('a')], [node('b')]], objects), want);
 });

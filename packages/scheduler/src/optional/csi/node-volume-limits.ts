@@ -2,7 +2,7 @@ import { claimNamesOf, storageClassOf } from '@kubelab/api';
 import type { ClusterObjects, FilterPlugin } from '../../core/framework.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
 
-/** Enforces the per-driver volume attach limits in the node's CSINode object. */
+/** Enforces the per-driver volume attach limits in the node's CSINode object, and requires the drivers that ask for that. */
 export const nodeVolumeLimits: FilterPlugin = {
   name: 'NodeVolumeLimits',
   wakesOn: ['NodeAdd', 'AssignedPodDelete', 'Volume'],
@@ -11,8 +11,15 @@ export const nodeVolumeLimits: FilterPlugin = {
   filter({ pod }, { objects }) {
     const wanted = volumesOf(pod, objects);
     if (wanted.size === 0) return undefined;
+    const required = [...wanted.values()].filter(
+      (name) => objects.csiDriver(name)?.spec.preventPodSchedulingIfMissing === true,
+    );
     return (node) => {
-      const limits = (objects.csiNode(node.name)?.spec.drivers ?? []).flatMap(({ name, allocatable }) =>
+      const installed = objects.csiNode(node.name)?.spec.drivers ?? [];
+      const missing = required.find((driver) => !installed.some(({ name }) => name === driver));
+      if (missing !== undefined) return { reasons: [`${missing} CSI driver is not installed on the node`] };
+
+      const limits = installed.flatMap(({ name, allocatable }) =>
         allocatable?.count === undefined ? [] : [{ name, count: allocatable.count }],
       );
       if (limits.length === 0) return undefined;
