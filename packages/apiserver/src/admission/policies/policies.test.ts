@@ -210,6 +210,27 @@ suite('admission policies', () => {
     });
   });
 
+  test('a JSON patch that cannot be decoded strictly fails the request, whatever the failure policy', async () => {
+    for (const [path, message] of [
+      ['/spec/Paused', /strict decoding error: unknown field "spec.Paused"/],
+      ['/spec/replicas', /cannot unmarshal bool/],
+    ] as const) {
+      const expression = `[JSONPatch{op: 'add', path: '${path}', value: true}]`;
+      const mutations = [{ patchType: 'JSONPatch', jsonPatch: { expression } }];
+      const spec = {
+        matchConstraints: deployments,
+        reinvocationPolicy: 'Never',
+        failurePolicy: 'Ignore',
+        mutations,
+      };
+      await having('mutating', spec, {}, async () => {
+        const { code, json } = await create('misspelt');
+        assert.equal(code, 500);
+        assert.match(json.message, message);
+      });
+    }
+  });
+
   test('policies that do not compile are rejected, and type errors are reported in the status', async () => {
     const wrong = { matchConstraints: deployments, validations: [{ expression: 'object.spec.replicas <' }] };
     const refused = await api.ask(`POST ${GROUP}/validatingadmissionpolicies`, {
