@@ -159,3 +159,12 @@ for (const [name, text, message] of [
     );
   });
 }
+
+test('an empty or null field is not set', async () => {
+  const cluster = 'server: "https://lb:6443"';
+  const empty = 'client-certificate-data: "", client-key: "", token: "", tokenFile: "", as: "", exec: null';
+  assert.deepEqual(
+    await load(yaml(`${cluster}, certificate-authority: "", tls-server-name: ""`, empty)),
+    await load(yaml(cluster, '')),
+  );
+});

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { createSecureContext } from 'node:tls';
-import { readConfigFile } from '@kubelab/api/config-file';
+import { AS_KUBECONFIG, readConfigFile } from '@kubelab/api/config-file';
 import { realClock } from '@kubelab/component-base';
 import { credentialOfProgram, type ExecConfig, type ExecCredential, tokenOfFile } from './fresh-token.ts';
 import type { ClientConfig } from './types.ts';
@@ -42,7 +42,7 @@ export interface KubeconfigOptions {
 
 /** Reads a kubeconfig (YAML or JSON, with inline data or references to files) and uses its current context. */
 export async function loadKubeconfig(file: string, options: KubeconfigOptions): Promise<ClientConfig> {
-  const config = (await readConfigFile(file, { allowsDuplicateKeys: true })) as Kubeconfig;
+  const config = (await readConfigFile(file, AS_KUBECONFIG)) as Kubeconfig;
   const wrong = (why: string) => new Error(`invalid kubeconfig ${file}: ${why}`);
 
   const current = config['current-context'] ?? '';

@@ -37,6 +37,8 @@ export const readKubeletConfig = configReader({
     'resolv-conf': String,
     'healthz-port': String,
     'image-gc-low-threshold': String,
+    'image-gc-high-threshold': String,
+    'container-log-max-files': String,
   },
   fixed: {
     'authentication.anonymous.enabled': false,

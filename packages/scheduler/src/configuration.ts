@@ -125,11 +125,10 @@ export function ignoredFields(config: SchedulerConfiguration): string[] {
 
 /** Returns the configuration of each profile, including the settings that the rest of the file makes for all profiles. */
 export function profileConfigs(config: SchedulerConfiguration, defaultName: string): ProfileConfig[] {
-  const {
-    profiles = [{ schedulerName: defaultName }],
-    extenders = [],
-    percentageOfNodesToScore = 0,
-  } = config;
+  const { extenders = [], percentageOfNodesToScore = 0 } = config;
+  const profiles: readonly ProfileConfig[] = config.profiles?.length
+    ? config.profiles
+    : [{ schedulerName: defaultName }];
   const ignoredResources = extenders
     .flatMap(({ managedResources = [] }) => managedResources)
     .flatMap(({ name, ignoredByScheduler }) => (ignoredByScheduler === true ? name : []));
@@ -146,7 +145,7 @@ export function profileConfigs(config: SchedulerConfiguration, defaultName: stri
 }
 
 export async function readConfiguration(file: string): Promise<SchedulerConfiguration> {
-  const config = await readConfigFile(file);
+  const config = await readConfigFile(file, { dropsEmpty: {} });
   if ((config as { kind?: unknown }).kind !== 'KubeSchedulerConfiguration')
     throw new Error(`${file}: kind must be KubeSchedulerConfiguration`);
   const unknown = unknownFields(config, SHAPE, '');

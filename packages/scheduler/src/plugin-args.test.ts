@@ -140,6 +140,11 @@ suite('plugin arguments in a KubeSchedulerConfiguration', () => {
     assert.deepEqual(weight(0), [0, 0]);
   });
 
+  test('a weight of zero and an empty list of resources select the defaults', () => {
+    for (const resources of [[], [{ name: 'cpu', weight: 0 }]])
+      assert.doesNotThrow(() => profileWith('NodeResourcesFit', { scoringStrategy: { resources } }));
+  });
+
   for (const [what, [name, args], message] of [
     [
       'a misspelt argument',

@@ -69,7 +69,7 @@ const KINDS: Readonly<Record<string, PluginKind>> = {
   NodeResourcesBalancedAllocation: {
     shape: { resources: weights },
     make: ({ resources }: { readonly resources?: readonly ResourceWeight[] }) =>
-      resources === undefined ? {} : { score: balancedAllocationOf(resources.map(({ name }) => name)) },
+      resources?.length ? { score: balancedAllocationOf(resources.map(({ name }) => name)) } : {},
   },
   NodeAffinity: {
     shape: { addedAffinity: 'any' },
@@ -137,10 +137,13 @@ export function configuredPlugins({ pluginConfig = [] }: ProfileConfig): Map<str
 
 function scoringStrategy({
   type = 'LeastAllocated',
-  resources,
+  resources: given,
   requestedToCapacityRatio: ratio,
 }: NonNullable<FitArgs['scoringStrategy']> = {}): ScorePlugin {
-  for (const { name, weight = 1 } of resources ?? []) {
+  const resources = given?.length
+    ? given.map(({ name, weight }) => ({ name, weight: weight || 1 }))
+    : undefined;
+  for (const { name, weight } of resources ?? []) {
     if (!(weight >= 1 && weight <= 100))
       throw new Error(`resource weight of ${name} not in valid range [1, 100]`);
   }

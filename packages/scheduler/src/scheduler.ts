@@ -393,7 +393,7 @@ export class Scheduler {
       rules: [{ plugin: 'RulesAndExtenders', scores }],
     });
     // An extender may bind the pod in place of the scheduler.
-    const binder = extenders.find(({ isBinder }) => isBinder);
+    const binder = extenders.reduceRight((next, extender) => extender.before(next), this.#binder);
     this.#place(queued, profile, node, signal, binder);
     return true;
   }

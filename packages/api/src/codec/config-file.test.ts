@@ -33,3 +33,10 @@ test('a second document, a duplicate key and another encoding are rejected with 
 test('the last value of a duplicate key is used if duplicates are allowed', () => {
   assert.deepEqual(parseConfig('a: 1\na: 2\n', { allowsDuplicateKeys: true }), { a: 2 });
 });
+
+test('empty fields can be dropped, but empty list items and zeros stay', () => {
+  const text = 'a: ""\nb:\nlist: ["", {c: "", prefix: "", count: 0}]';
+  assert.deepEqual(parseConfig(text, { dropsEmpty: { except: ['prefix'] } }), {
+    list: ['', { prefix: '', count: 0 }],
+  });
+});

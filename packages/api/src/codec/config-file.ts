@@ -7,6 +7,11 @@ import { parseYamlDocuments } from './yaml.ts';
 interface ConfigOptions {
   /** Uses the last value of a duplicate key, as kubectl does in a kubeconfig, instead of throwing. */
   readonly allowsDuplicateKeys?: boolean;
+  /**
+   * For a file that upstream reads into a Go struct, where null and an empty string mean that a field is not set.
+   * Such fields are removed, apart from the empty strings of the keys in `except`.
+   */
+  readonly dropsEmpty?: { readonly except?: readonly string[] };
 }
 
 /** Like `parseConfig`, but reads a file and names it in errors. */
@@ -33,5 +38,22 @@ export function parseConfig(content: string | Uint8Array, options: ConfigOptions
   if (others.length > 0) throw new Error(`the file contains ${others.length + 1} documents; expected one`);
   if (first?.duplicates[0] !== undefined && options.allowsDuplicateKeys !== true)
     throw new Error(first.duplicates[0]);
-  return first?.value ?? {};
+  const value = first?.value ?? {};
+  return options.dropsEmpty === undefined ? value : withoutEmpty(value, options.dropsEmpty.except);
+}
+
+/** How to read a kubeconfig. Its entries may have an empty name, and so may the value of a plugin's variable. */
+export const AS_KUBECONFIG: ConfigOptions = {
+  allowsDuplicateKeys: true,
+  dropsEmpty: { except: ['name', 'cluster', 'user', 'current-context', 'value'] },
+};
+
+/** See `dropsEmpty`. */
+export function withoutEmpty(value: unknown, except: readonly string[] = []): unknown {
+  if (Array.isArray(value)) return value.map((item) => withoutEmpty(item, except));
+  if (typeof value !== 'object' || value === null) return value;
+  const set = Object.entries(value).filter(
+    ([key, item]) => item !== null && (item !== '' || except.includes(key)),
+  );
+  return Object.fromEntries(set.map(([key, item]) => [key, withoutEmpty(item, except)]));
 }

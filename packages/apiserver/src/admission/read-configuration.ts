@@ -45,14 +45,15 @@ const READERS: Readonly<Record<string, Read>> = {
 export function readAdmissionConfiguration(file: string | undefined): AdmissionConfiguration {
   if (file === undefined) return {};
   const readFile = (path: string) => readFileSync(resolve(dirname(file), path));
-  const config = parseConfig(readFileSync(file)) as { kind?: string; plugins?: Plugin[] };
+  const parse = (content: Buffer) => parseConfig(content, { dropsEmpty: {} });
+  const config = parse(readFileSync(file)) as { kind?: string; plugins?: Plugin[] };
   if (config.kind !== 'AdmissionConfiguration')
     throw new Error('expected kind AdmissionConfiguration of apiserver.config.k8s.io/v1');
   const read = (config.plugins ?? []).map(({ name = '', path, configuration }) => {
     const reader = Object.hasOwn(READERS, name) ? READERS[name] : undefined;
     if (reader === undefined)
       throw new Error(`plugins: ${JSON.stringify(name)} takes no configuration in kubelab`);
-    return reader(path === undefined ? configuration : parseConfig(readFile(path)), readFile);
+    return reader(configuration ?? (path === undefined ? undefined : parse(readFile(path))), readFile);
   });
   return Object.assign({}, ...read) as AdmissionConfiguration;
 }

@@ -48,7 +48,7 @@ export class AuditPolicy {
 
   /** Parses the policy. Throws an Error that identifies the invalid field. */
   constructor(text: string) {
-    const policy = parseConfig(text) as {
+    const policy = parseConfig(text, { dropsEmpty: {} }) as {
       apiVersion?: string;
       kind?: string;
       rules?: Rule[];

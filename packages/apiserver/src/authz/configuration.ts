@@ -71,7 +71,7 @@ const REQUEST = new Environment({ variables: { request: DYN } });
 
 /** Reads `--authorization-config`. Throws an Error that names the invalid fields. */
 export function authorizersOf(text: string, readFile: (path: string) => Buffer): AuthorizerEntry[] {
-  const config = parseConfig(text) as {
+  const config = parseConfig(text, { dropsEmpty: {} }) as {
     apiVersion?: string;
     kind?: string;
     authorizers?: readonly Entry[];
@@ -83,8 +83,9 @@ export function authorizersOf(text: string, readFile: (path: string) => Buffer):
   return list.map(({ type, name = '', webhook = {} }) => {
     if (type !== 'Webhook') return { type: type as Exclude<AuthorizationMode, 'Webhook'> };
     const { connectionInfo, failurePolicy, matchConditions = [] } = webhook;
-    const ttlMs = (isCached: boolean | undefined, text: string) =>
-      isCached === false ? 0 : (parseDuration(text) ?? 0);
+    // Zero selects the default. Only the flags turn the cache off.
+    const ttlMs = (isCached: boolean | undefined, text: string | undefined, defaultMs: number) =>
+      isCached === false ? 0 : parseDuration(text ?? '') || defaultMs;
     return {
       type,
       webhook: {
@@ -92,8 +93,8 @@ export function authorizersOf(text: string, readFile: (path: string) => Buffer):
         remote: remoteOf(readFile(connectionInfo?.kubeConfigFile ?? ''), readFile),
         version: reviewVersionOf(webhook.subjectAccessReviewVersion),
         timeoutMs: parseDuration(webhook.timeout ?? '3s') ?? 0,
-        authorizedTtlMs: ttlMs(webhook.cacheAuthorizedRequests, webhook.authorizedTTL ?? '5m'),
-        unauthorizedTtlMs: ttlMs(webhook.cacheUnauthorizedRequests, webhook.unauthorizedTTL ?? '30s'),
+        authorizedTtlMs: ttlMs(webhook.cacheAuthorizedRequests, webhook.authorizedTTL, 5 * 60_000),
+        unauthorizedTtlMs: ttlMs(webhook.cacheUnauthorizedRequests, webhook.unauthorizedTTL, 30_000),
         failurePolicy: failurePolicy === 'Deny' ? 'Deny' : 'NoOpinion',
         matchConditions: matchConditions.map(({ expression = '' }) => expression),
       },
@@ -134,7 +135,7 @@ function* webhookProblems(webhook: WebhookFields, at: string): Iterable<FieldErr
   if (timeoutMs === undefined || timeoutMs <= 0 || timeoutMs > TIMEOUT_MS_MAX)
     yield invalid(`${at}.timeout`, timeout, 'must be > 0s and <= 30s');
   for (const field of ['authorizedTTL', 'unauthorizedTTL'] as const)
-    if (webhook[field] !== undefined && (parseDuration(webhook[field]) ?? 0) <= 0)
+    if (webhook[field] !== undefined && (parseDuration(webhook[field]) ?? -1) < 0)
       yield invalid(`${at}.${field}`, webhook[field], 'must be > 0s');
   const versions = {
     subjectAccessReviewVersion: ['v1', 'v1beta1'],

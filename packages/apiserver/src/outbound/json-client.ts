@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Agent, request as httpsRequest } from 'node:https';
-import { parseConfig } from '@kubelab/api/config-file';
+import { AS_KUBECONFIG, parseConfig } from '@kubelab/api/config-file';
 import type { Clock } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, http } from '@kubelab/component-base/http';
 import { verifyingName } from '@kubelab/component-base/server-name';
@@ -57,7 +57,7 @@ export function remoteOf(kubeconfig: string | Uint8Array, readFile: ReadFile): R
 
 /** Returns the clusters, the users and the current context of a kubeconfig. */
 export function readKubeconfig(content: string | Uint8Array) {
-  const config = parseConfig(content, { allowsDuplicateKeys: true }) as Record<string, unknown>;
+  const config = parseConfig(content, AS_KUBECONFIG) as Record<string, unknown>;
   const list = (name: string) => (config[name] ?? []) as readonly Named[];
   const context = list('contexts').find(({ name }) => name === config['current-context'])?.context;
   return { clusters: list('clusters'), users: list('users'), context };

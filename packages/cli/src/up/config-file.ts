@@ -31,6 +31,14 @@ function readFolder(folder: string, wanted: RegExp): Record<string, string> {
   );
 }
 
+/** kind and k3d read their files into Go structs, where an empty string is not set. kind's nested fields allow for that. */
+async function withoutUnset(file: unknown): Promise<unknown> {
+  const { withoutEmpty } = await import('@kubelab/api/config-file');
+  const { name, ...rest } = (file ?? {}) as { kind?: unknown; name?: unknown };
+  if (rest.kind === 'Simple') return withoutEmpty(file);
+  return rest.kind === 'Cluster' && name === '' ? rest : file;
+}
+
 export async function configOfText(text: string, path: string): Promise<LabConfig> {
   const { contentOf, yamlDocuments, yamlValue } = await import('../yaml-file.ts');
   const { expandK3dVariables } = await import('./core/k3d-config.ts');
@@ -41,8 +49,11 @@ export async function configOfText(text: string, path: string): Promise<LabConfi
     yamlDocuments(patch, `${path}: a patch`)
       .map((document) => contentOf(document, `${path}: a patch`))
       .filter((value) => value !== null);
-  const config = readLabConfig(yamlValue(expanded.text, path), path, parsePatch, (folder, wanted) =>
-    readFolder(expandHome(folder, path), wanted),
+  const config = readLabConfig(
+    await withoutUnset(yamlValue(expanded.text, path)),
+    path,
+    parsePatch,
+    (folder, wanted) => readFolder(expandHome(folder, path), wanted),
   );
   const absolute = (file: string) => resolve(config.pathsFrom ?? dirname(path), expandHome(file, path));
   const { registries, nodes, store, upstreamDir, componentMounts } = config;

@@ -8,6 +8,7 @@ import { createInformerFactory } from '@kubelab/client';
 import { FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import type { ExtenderConfig } from '../configuration.ts';
+import type { NodeInfo } from '../core/node-info.ts';
 import { buildProfile } from '../profile.ts';
 import { Scheduler } from '../scheduler.ts';
 import { newNode, newPod } from '../testing/fixtures.ts';
@@ -91,4 +92,45 @@ test('if an ignorable extender is unreachable, pods are still scheduled, even th
   client.seed(Node, newNode('gpu', { extra: { 'example.com/gpu': '1' } }));
   client.seed(Pod, newPod('q', { requests: { 'example.com/gpu': '1' } }));
   assert.equal(await nodeOf('q'), 'gpu');
+});
+
+test('an empty verb is not called', async (t) => {
+  const extender = await startExtender();
+  t.after(extender.close);
+  const verbs = { filterVerb: '', prioritizeVerb: '', bindVerb: '' };
+  const { client, nodeOf, stop } = await startScheduler({ urlPrefix: extender.urlPrefix, ...verbs });
+  t.after(() => stop.abort());
+  client.seed(Pod, newPod('p'));
+  assert.ok(await nodeOf('p'));
+  assert.deepEqual(extender.asked, []);
+});
+
+const POD = newPod('p') as Pod;
+
+test("an ignorable extender's errors skip its filter and its binding, and those of another fail", async () => {
+  const failing = (ignorable: boolean) =>
+    new Extender({ urlPrefix: 'x', filterVerb: 'f', bindVerb: 'b', ignorable }, silentLogger, async () => ({
+      Error: 'no',
+    }));
+  const bound: string[] = [];
+  const next = { name: 'next', bind: async (_: unknown, node: string) => void bound.push(node) };
+  const nodes = [{ name: 'a' }] as NodeInfo[];
+
+  assert.deepEqual((await failing(true).filter(POD, nodes)).nodes, nodes);
+  await failing(true).before(next).bind(POD, 'a');
+  await assert.rejects(failing(false).filter(POD, nodes), /no$/);
+  await assert.rejects(failing(false).before(next).bind(POD, 'b'), /no$/);
+  assert.deepEqual(bound, ['a']);
+});
+
+test('an extender that caches nodes may reply with Nodes, and has five seconds by default', async () => {
+  const nodes = [{ name: 'a' }, { name: 'b' }] as NodeInfo[];
+  for (const timeout of [{}, { httpTimeout: '0s' }]) {
+    const config = { urlPrefix: 'x', filterVerb: 'f', nodeCacheCapable: true, ...timeout };
+    const extender = new Extender(config, silentLogger, async (_url, _body, timeoutMs) => {
+      assert.equal(timeoutMs, 5000);
+      return { NodeNames: null, Nodes: { items: [newNode('b')] } };
+    });
+    assert.deepEqual((await extender.filter(POD, nodes)).nodes, [{ name: 'b' }]);
+  }
 });

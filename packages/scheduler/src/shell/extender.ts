@@ -9,13 +9,13 @@ import type { AnyPod } from '../core/pod-info.ts';
 import type { Verdict } from '../core/select-node.ts';
 import type { BindPlugin } from '../core/framework.ts';
 
-const TIMEOUT_MS = 30_000;
+const TIMEOUT_MS = 5000;
 /** Extenders score from 0 to 10, plugins from 0 to 100. */
 const SCORE_FACTOR = 10;
 
 type Post = (url: string, body: unknown, timeoutMs: number) => Promise<unknown>;
 
-export class Extender implements BindPlugin {
+export class Extender {
   readonly name: string;
   readonly #config: ExtenderConfig;
   readonly #log: Logger;
@@ -27,7 +27,7 @@ export class Extender implements BindPlugin {
     this.#config = config;
     this.#log = log;
     this.#post = post;
-    this.#timeoutMs = parseDuration(config.httpTimeout ?? '') ?? TIMEOUT_MS;
+    this.#timeoutMs = parseDuration(config.httpTimeout ?? '') || TIMEOUT_MS;
   }
 
   /** Extenders that manage resources are only called for pods that request one of them. */
@@ -41,8 +41,18 @@ export class Extender implements BindPlugin {
     );
   }
 
-  get isBinder(): boolean {
-    return this.#config.bindVerb !== undefined;
+  /** Returns the binder for a pod: this extender if it binds, and `next` if it does not, or fails and is `ignorable`. */
+  before(next: BindPlugin): BindPlugin {
+    const { bindVerb } = this.#config;
+    if (!bindVerb) return next;
+    return {
+      name: this.name,
+      bind: async (pod, nodeName) => {
+        const { name, namespace, uid } = pod.metadata;
+        const body = { PodName: name, PodNamespace: namespace, PodUID: uid, Node: nodeName };
+        if ((await this.#ask(bindVerb, body)) === undefined) await next.bind(pod, nodeName);
+      },
+    };
   }
 
   /** Returns the nodes that pass the extender's filter, and the reason for each rejected node. */
@@ -52,11 +62,9 @@ export class Extender implements BindPlugin {
   ): Promise<{ readonly nodes: readonly NodeInfo[]; readonly verdicts: ReadonlyMap<string, Verdict> }> {
     const { filterVerb } = this.#config;
     const verdicts = new Map<string, Verdict>();
-    if (filterVerb === undefined) return { nodes, verdicts };
+    if (!filterVerb) return { nodes, verdicts };
     const answer = await this.#ask(filterVerb, this.#args(pod, nodes));
     if (answer === undefined) return { nodes, verdicts };
-    const error = field(answer, 'Error');
-    if (typeof error === 'string' && error !== '') throw new Error(`extender ${this.name}: ${error}`);
     const kept = new Set(this.#names(answer));
     const reasons = (key: string) => Object.entries((field(answer, key) ?? {}) as Record<string, string>);
     for (const [node, why] of reasons('FailedNodes'))
@@ -69,7 +77,7 @@ export class Extender implements BindPlugin {
   /** Returns the extender's score for each node, to be added to the node's total. */
   async prioritize(pod: AnyPod, nodes: readonly NodeInfo[]): Promise<ReadonlyMap<string, number>> {
     const { prioritizeVerb, weight = 1 } = this.#config;
-    if (prioritizeVerb === undefined) return new Map();
+    if (!prioritizeVerb) return new Map();
     try {
       const answer = (await this.#send(prioritizeVerb, this.#args(pod, nodes))) as object[];
       return new Map(
@@ -85,18 +93,13 @@ export class Extender implements BindPlugin {
     }
   }
 
-  async bind(pod: AnyPod, nodeName: string): Promise<void> {
-    const { name, namespace, uid } = pod.metadata;
-    const body = { PodName: name, PodNamespace: namespace, PodUID: uid, Node: nodeName };
-    const answer = await this.#send(this.#config.bindVerb ?? '', body);
-    const error = field(answer, 'Error');
-    if (typeof error === 'string' && error !== '') throw new Error(error);
-  }
-
-  /** Calls the extender. Returns undefined if the call fails and the extender is `ignorable`. */
+  /** Calls the extender. Returns undefined if it fails or reports an error, and the extender is `ignorable`. */
   async #ask(verb: string, body: unknown): Promise<unknown> {
     try {
-      return await this.#send(verb, body);
+      const answer = await this.#send(verb, body);
+      const error = field(answer, 'Error');
+      if (typeof error === 'string' && error !== '') throw new Error(`extender ${this.name}: ${error}`);
+      return answer;
     } catch (error) {
       if (this.#config.ignorable !== true) throw error;
       this.#log.warn('skipping ignorable extender after an error', {
@@ -118,7 +121,8 @@ export class Extender implements BindPlugin {
   }
 
   #names(answer: unknown): string[] {
-    if (this.#config.nodeCacheCapable === true) return (field(answer, 'NodeNames') ?? []) as string[];
+    const names = field(answer, 'NodeNames');
+    if (this.#config.nodeCacheCapable === true && Array.isArray(names)) return names as string[];
     const list = field(answer, 'Nodes') as { items?: { metadata: { name: string } }[] } | null | undefined;
     return (list?.items ?? []).map(({ metadata }) => metadata.name);
   }
@@ -160,6 +164,7 @@ export async function askExtenders(
   const verdicts = new Map<string, Verdict>();
   let nodes = feasible;
   for (const extender of extenders) {
+    if (nodes.length === 0) break;
     const answer = await extender.filter(pod, nodes);
     for (const [node, verdict] of answer.verdicts) verdicts.set(node, verdict);
     nodes = answer.nodes;

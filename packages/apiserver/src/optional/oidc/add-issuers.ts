@@ -71,7 +71,10 @@ function readAuthentication(flags: OidcFlags): Authentication {
   if (file === undefined) return { jwtIssuers: issuer === undefined ? [] : [issuer], anonymous: undefined };
   if (issuer !== undefined)
     throw new UsageError('authentication-config file and oidc-* flags are mutually exclusive');
-  const config = authenticationOf(parseConfig(readText(file)), flags['service-account-issuer']);
+  const config = authenticationOf(
+    parseConfig(readText(file), { dropsEmpty: { except: ['prefix'] } }),
+    flags['service-account-issuer'],
+  );
   if (config.anonymous !== undefined && flags['anonymous-auth'] !== undefined)
     throw new Error(
       '--anonymous-auth flag cannot be set when anonymous field is configured in authentication configuration file',
