@@ -36,18 +36,27 @@ test('a script that calls kind creates, uses and deletes a cluster', { timeout: 
   await using caller = new KindCaller('hollow');
   const name = ownName('1.36-with-a-name-longer-than-that-of-a-lab');
   const env = { KIND_CLUSTER_NAME: name };
+  const anyVersion = { ...env, KUBELAB_ANY_VERSION: '1' };
   await caller.output('kubelab kind --install bin');
-  const built = await caller.run('kind build node-image v1.36.1 --image x --type release');
+  for (const command of ['build node-image', 'create cluster -q --image kindest/node:v1.30.0']) {
+    const { code, stderr } = await caller.run(`kind ${command}`, { env });
+    assert.equal(code, 1);
+    assert.match(stderr, /^ERROR: .* runs only its own Kubernetes.*\nHint: set KUBELAB_ANY_VERSION=1/m);
+  }
+
+  const built = await caller.run('kind build node-image v1.36.1 --image x --type release', {
+    env: anyVersion,
+  });
   assert.deepEqual([built.code, built.stdout], [0, '']);
-  assert.match(built.stderr, /^WARNING: no node image is built/);
+  assert.match(built.stderr, /^WARNING: no node image is built/m);
 
   const input = `${KIND_HEADER}nodes: [{role: control-plane}, {role: worker}, {role: worker}]`;
   const created = await caller.run('kind create cluster --config - --image kindest/node:v1.30.0', {
-    env,
+    env: anyVersion,
     input,
   });
   assert.deepEqual([created.code, created.stdout], [0, ''], created.stderr);
-  assert.match(created.stderr, /^WARNING: --image kindest\/node:v1.30.0 is ignored/m);
+  assert.match(created.stderr, /^Using Kubernetes .* KUBELAB_ANY_VERSION is set/m);
 
   const nodes = ['control-plane', 'worker', 'worker2'].map((role) => `${name}-${role}\n`).join('');
   assert.equal(await caller.output('kind get clusters; kind get nodes', { env }), `${name}\n${nodes}`);

@@ -14,7 +14,8 @@ const WAIT_MS = 120_000;
 export async function checkChangedNode(lab: TestLab): Promise<void> {
   const file = join(lab.home, 'changed.yaml');
   const up = async (node: object) => {
-    await writeFile(file, JSON.stringify({ nodes: [node] }));
+    const others = (await lab.status()).members.filter(({ kind }) => kind === 'node').slice(1);
+    await writeFile(file, JSON.stringify({ nodes: [node, ...others.map(() => ({}))] }));
     return lab.kubelab(['up', '--config', file], SLOW);
   };
   const onNode = (script: string) => lab.ok(['shell', 'node-1', '--', 'sh', '-ec', script]);

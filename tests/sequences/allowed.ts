@@ -148,7 +148,7 @@ function mayInterrupt({ setup }: Model, step: Step): boolean {
   );
 }
 
-function isValidUp(lab: Model, { flags, file, nodes, apiservers = 1 }: Up): boolean {
+function isValidUp(lab: Model, { flags, file, nodes, apiservers }: Up): boolean {
   const { setup, contents } = lab;
   const entries = file?.nodes ?? [];
   if (!areValidSettings(lab, { ...file?.settings, ...flags })) return false;
@@ -157,7 +157,12 @@ function isValidUp(lab: Model, { flags, file, nodes, apiservers = 1 }: Up): bool
   if (!hasContainers(lab) && entries.some(({ mounts, ports }) => mounts ?? ports)) return false;
   if (setup.release === VERSION_5 && entries.some(({ name }) => name !== undefined)) return false;
   // With the default timings, a standby would take over whenever the machine is busy for three seconds.
-  if (apiservers > 1 && (setup.isLight || setup.timings === 'lab')) return false;
+  if ((apiservers ?? 1) > 1 && (setup.isLight || setup.timings === 'lab')) return false;
+
+  // `up` rejects a request for fewer nodes or API servers than the lab has.
+  if ((apiservers ?? Infinity) < lab.apiservers || (nodes ?? Infinity) < contents.nodes.length) return false;
+  const matched = matchEntries(contents.nodes, entries).filter(([, node]) => node !== undefined);
+  if (entries.length > 0 && matched.length < contents.nodes.length) return false;
 
   const names = entries.flatMap(({ name }) => name ?? []);
   if (new Set(names).size < names.length) return false;

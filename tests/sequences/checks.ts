@@ -178,9 +178,7 @@ function* checkControllers(lab: Model, { deployments, pods, services }: Cluster)
 
 function* checkSettings(lab: Model, { members, cluster }: Observation) {
   const expect = (name: SettingName, where: string, value: string) =>
-    lab.earlier[name]?.includes(value)
-      ? []
-      : compare('settings', `${name} ${where}`, value, settingOf(lab, name));
+    compare('settings', `${name} ${where}`, value, settingOf(lab, name));
 
   for (const [name, value] of entriesOf(cluster?.settings)) yield* expect(name, 'in the API', value);
 
@@ -281,9 +279,6 @@ export function* checkOutput(before: Model, after: Model, output: string): Gener
   if (after.contents.nodes.length > before.contents.nodes.length) yield* mention('Adding');
 
   for (const name of SETTING_NAMES.filter((each) => settingOf(before, each) !== settingOf(after, each))) {
-    const { flag, isStored } = SETTINGS[name];
-    yield* mention(flag('').replace(/=.*/, ''));
-    if (isStored && before.phase === 'running' && after.mayRestart.length === 0)
-      yield* mention('kubelab stop');
+    yield* mention(SETTINGS[name].flag('').replace(/=.*/, ''));
   }
 }

@@ -152,7 +152,7 @@ class Generator {
     }
     const settings = names.length > 0 && dice.chance(0.6) && { settings: this.#changed(names) };
     const entries = Array.from({ length: count }, (_, at) => this.#entry(lab.contents.nodes[at]?.name));
-    const nodes = dice.chance(0.15) ? entries.toReversed() : dice.chance(0.1) ? entries.slice(1) : entries;
+    const nodes = dice.chance(0.15) ? entries.toReversed() : entries;
     return { do: 'up', file: { nodes, ...settings }, ...extras };
   }
 

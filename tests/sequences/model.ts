@@ -39,8 +39,6 @@ export interface Model {
   contents: Contents;
   apiservers: number;
   settings: Settings;
-  /** The earlier values of stored settings, which running members may still use. */
-  earlier: { [Name in SettingName]?: string[] };
   faults: Record<string, 'down' | 'paused' | 'cut'>;
   saves: Record<string, Contents>;
   backup?: Model | undefined;
@@ -73,7 +71,7 @@ const EVERY_KIND = [
 
 export function noLab(setup: Model['setup']): Model {
   const contents = { nodes: [], configMaps: {}, pods: {} };
-  const empty = { settings: {}, earlier: {}, faults: {}, saves: {}, kubeconfig: {}, mayRestart: [] };
+  const empty = { settings: {}, faults: {}, saves: {}, kubeconfig: {}, mayRestart: [] };
   return { setup, phase: 'absent', contents, apiservers: 1, ...empty };
 }
 
@@ -273,7 +271,6 @@ function changeSettings(lab: Model, settings: Settings): void {
     lab.mayRestart.push(
       ...(SETTINGS[name].addon && lab.hasOldSupervisor ? EVERY_KIND : SETTINGS[name].restarts),
     );
-    if (SETTINGS[name].isStored && lab.phase === 'running') (lab.earlier[name] ??= []).push(old);
   }
   if (lab.isBalancerStale && hasContainers(lab)) lab.mayRestart.push('lb');
 }
@@ -292,7 +289,7 @@ function revive(lab: Model): void {
 }
 
 function stopAll(lab: Model): void {
-  Object.assign(lab, { phase: 'stopped', faults: {}, earlier: {}, unfinished: undefined });
+  Object.assign(lab, { phase: 'stopped', faults: {}, unfinished: undefined });
   lab.hasOldSupervisor = false;
   lab.mayRestart.push(...EVERY_KIND);
 }

@@ -50,7 +50,7 @@ const CASES: Record<string, Sequence> = {
     steps: [
       { do: 'up', nodes: 3 },
       { do: 'remove', node: 'node-1' },
-      { do: 'up', file: { nodes: [{ labels: { rack: 'a' } }] } },
+      { do: 'up', file: { nodes: [{ labels: { rack: 'a' } }, {}] } },
     ],
   },
   "a reset to a save of an earlier version keeps today's roles": {

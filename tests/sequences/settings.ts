@@ -8,8 +8,6 @@ export interface Setting {
   readonly file?: (value: string) => object;
   /** The kinds of members that restart for a change. */
   readonly restarts: readonly string[];
-  /** True if a change waits for the next start of a component. */
-  readonly isStored?: true;
   /** The word in the command line of a running member that shows the value. Without it, the value is `initial`. */
   readonly shownBy?: { readonly kind: string; readonly word: RegExp; readonly means?: string };
   /** The name in `minikube addons`. */
@@ -83,8 +81,7 @@ const TABLE = {
     initial: NONE,
     flag: (value) => `--feature-gates=${GATE}=${value}`,
     file: (value) => ({ featureGates: { [GATE]: value === 'true' } }),
-    restarts: [],
-    isStored: true,
+    restarts: ['apiserver', 'scheduler', MANAGER, 'node'],
     shownBy: { kind: 'apiserver', word: new RegExp(`^--feature-gates=.*${GATE}=(\\w+)`) },
   },
   runtimeConfig: {
@@ -92,8 +89,7 @@ const TABLE = {
     initial: 'false',
     flag: (value) => `--runtime-config=${API_VERSION}=${value}`,
     file: (value) => ({ runtimeConfig: { [API_VERSION]: value === 'true' } }),
-    restarts: [],
-    isStored: true,
+    restarts: ['apiserver'],
   },
 } satisfies Record<string, Setting>;
 

@@ -29,9 +29,13 @@ export interface Step {
   run(progress: (line: string) => void, skip: (reason: string) => void): Promise<unknown>;
 }
 
-/** Describes a problem, and asks the user whether to go on. Without a user, the answer is no. */
-export async function agrees({ info, ask }: Reporter, problem: string, question: string): Promise<boolean> {
-  if (ask === undefined) return false;
+/** Describes a problem, and asks the user whether to go on. Without a terminal, the answer is no. */
+export async function agrees(
+  { info, ask, out }: Reporter,
+  problem: string,
+  question: string,
+): Promise<boolean> {
+  if (ask === undefined || out.isTTY !== true) return false;
   info(problem);
   return /^y(es)?$/i.test(await ask(`${question} [y/N] `));
 }

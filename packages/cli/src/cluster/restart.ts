@@ -14,7 +14,6 @@ import {
   planRestarts,
   type StartedWith,
 } from '@kubelab/lab/plan';
-import { nameFlag } from '../core/text.ts';
 import type { Reporter } from '../reporter.ts';
 import { stopContainersOf } from './end-pods.ts';
 import { startIfInterrupted } from './finisher.ts';
@@ -71,7 +70,7 @@ export class Restart implements AsyncDisposable {
     const { plan } = lab;
     const names = new Set(candidates.map(({ name }) => name));
     const actual = new Map([...actualStates(lab.state, states)].filter(([name]) => names.has(name)));
-    const { restarts, postponed } = planRestarts(plan, actual);
+    const restarts = planRestarts(plan, actual);
     // The supervisor builds its members' command lines. If it does not report `startedWith`, it is from an
     // earlier version that may not support add-ons, so changing them restarts the supervisor too.
     this.#includesSupervisor =
@@ -102,10 +101,6 @@ export class Restart implements AsyncDisposable {
       report.info(
         'The add-ons need a restart of the whole lab, because an earlier version of kubelab started it.',
       );
-    if (postponed.length === 0 || this.#includesSupervisor) return;
-
-    const commands = ['stop', 'start'].map((verb) => `"kubelab ${verb}${nameFlag(plan)}"`).join(' and ');
-    report.info(`To apply the new ${postponed.join(', ')} to the running lab, run ${commands}.`);
   }
 
   /** Stops the outdated members. Call it before starting any member, even if none is outdated. */

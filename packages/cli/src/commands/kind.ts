@@ -26,6 +26,7 @@ import { KUBELAB_VERSION } from '../kubelab-version.ts';
 import { type Reporter, SILENT } from '../reporter.ts';
 import { syntaxOf } from '../stand-in/syntax.ts';
 import { terminalReporter, warn } from '../terminal.ts';
+import { requireOwnVersion } from '../up/other-version.ts';
 
 /**
  * The kind release against which this command's behavior was checked. Some tools that call kind choose their flags based on this version.
@@ -41,8 +42,9 @@ interface Input extends Call {
 }
 
 const HANDLERS: Readonly<Record<CommandName, (input: Input) => Promise<void> | void>> = {
-  'build node-image'({ words, report }) {
+  async 'build node-image'({ words, report }) {
     requireAtMostOne(words);
+    await requireOwnVersion(['a node image that you build'], report);
     report.info(`WARNING: no node image is built: clusters run kubelab's Kubernetes ${KUBERNETES_VERSION}`);
   },
   async 'create cluster'({ flags, report }) {
@@ -119,16 +121,19 @@ export const kind: Command = {
       await runCall({ ...call, cluster: clusterNameOf(call.flags.name, process.env), report });
       return 0;
     } catch (error) {
-      report.info(`ERROR: ${errorMessage(error)}`);
       const cause = error instanceof Error ? (error.cause ?? error) : error;
-      if (cause instanceof UsageError && cause.hint !== undefined) report.info(`Hint: ${cause.hint}`);
+      // kind's -q hides errors, but a script's author would not expect one that only kubelab has.
+      const isOwn = cause instanceof UsageError && cause.hint !== undefined && cause !== error;
+      const say = isOwn ? terminal.info : report.info;
+      say(`ERROR: ${errorMessage(error)}`);
+      if (cause instanceof UsageError && cause.hint !== undefined) say(`Hint: ${cause.hint}`);
       if (cause instanceof Error && verbosity > 0) report.info(`\nStack Trace: ${cause.stack}`);
       return 1;
     }
   },
 };
 
-/** Creates a cluster with the `up` operation. Settings in the configuration file that have no effect are reported even with `-q`. */
+/** Creates a cluster with the `up` operation. Notices about the configuration file are printed even with `-q`. */
 async function createCluster(flags: KindFlags, report: Reporter): Promise<void> {
   const { takeCreationLock } = await import('@kubelab/lab/folder');
   const { READY_MS } = await import('../cluster/wait-ready.ts');

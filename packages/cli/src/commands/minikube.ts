@@ -56,6 +56,7 @@ import { toolHelp } from '../stand-in/core/command-line.ts';
 import { install } from '../stand-in/install.ts';
 import { syntaxOf } from '../stand-in/syntax.ts';
 import { tell, terminalReporter, warn } from '../terminal.ts';
+import { requireOwnVersion } from '../up/other-version.ts';
 import { runClient, runWithLabKubeconfig } from './kubectl.ts';
 import { IMAGE_HANDLERS } from './minikube-images.ts';
 import { NETWORK_HANDLERS } from './minikube-network.ts';
@@ -72,7 +73,9 @@ const HANDLERS: Handlers<CommandName> = {
 
   async start({ profile, flags, report }) {
     if (flags['dry-run'] === true || flags['download-only'] === true) {
-      for (const notice of startSettings(flags).config.notices) report.warn(`warning: ${notice}`);
+      const { notices, otherVersions = [] } = startSettings(flags).config;
+      await requireOwnVersion(otherVersions, report);
+      for (const notice of notices) report.warn(`warning: ${notice}`);
       return report.info('The cluster was not started, and there is nothing to download.');
     }
 

@@ -1,6 +1,7 @@
 import { type FlagSpecs, parseFlags, UsageError } from '@kubelab/component-base';
 import { kubeletFlags } from '@kubelab/kubelet/flags';
 import type { KubeletArgs, NodeSettings } from '@kubelab/lab/plan';
+import type { Tell } from './notices.ts';
 
 /** The kubelet flags that kubelab sets on every node. Overriding them would break the node. */
 const OWN: ReadonlySet<string> = new Set(
@@ -45,12 +46,12 @@ export function requireValidMarks(nodes: readonly NodeSettings[]): void {
   }
 }
 
-/** Keeps the valid kubelet flags from a kind or k3d file, and reports the others. */
-export function usableKubeletArgs(args: KubeletArgs, tell: (notice: string) => void): KubeletArgs {
+/** Keeps the valid kubelet flags from a k3d file, and rejects the others. */
+export function usableKubeletArgs(args: KubeletArgs, tell: Tell): KubeletArgs {
   return Object.fromEntries(
     Object.entries(args).filter(([name, value]) => {
       const problem = kubeletArgProblem(name, value);
-      if (problem !== undefined) tell(`${name} is ignored: ${problem.message}`);
+      if (problem !== undefined) tell.reject(`--kubelet-arg=${name}`, problem.message);
       return problem === undefined;
     }),
   );

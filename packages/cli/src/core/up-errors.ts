@@ -28,7 +28,9 @@ export class EngineError extends Error {
   }
 }
 
+export const UNCHANGEABLE_HINT = 'leave the setting out, or choose another --name';
+
 /** Returns the usage error for an attempt to change a setting that is fixed when the lab is created. */
 export function unchangeable(message: string): UsageError {
-  return new UsageError(message, 'choose another --name');
+  return new UsageError(message, UNCHANGEABLE_HINT);
 }

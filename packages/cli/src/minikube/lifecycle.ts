@@ -67,7 +67,12 @@ export async function startProfile(
       name: current?.folder.name ?? labNameOf(profile),
       profile,
       keepsStopped,
-      settings: { ...settings, ...(current === undefined && { like: 'minikube' }) },
+      // The number of nodes that `--ha` implies is only a minimum.
+      settings: {
+        ...settings,
+        ...(flags.nodes === undefined && { nodes: undefined }),
+        ...(current === undefined && { like: 'minikube' }),
+      },
       config: { ...config, nodes },
       notify: (notice) => report.warn(`warning: ${withMinikubeFlags(notice)}`),
       insteadOfHollow: ASK_FOR_HOLLOW,

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { errorMessage, harmless } from '@kubelab/component-base/errors';
-import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { inTurns, LabFolder, logFault, type OpenLab, openCompose, openFolder } from '@kubelab/lab';
 import { claimPlan, hostPorts, takeCreationLock } from '@kubelab/lab/folder';
@@ -12,6 +11,7 @@ import {
   findMember,
   gapsNotice,
   hostCount,
+  kubeProxyOptionsOf,
   type LabConfig,
   type LabPlan,
   type LabRequest,
@@ -25,6 +25,8 @@ import { applyPublishing, publishedPorts } from '@kubelab/lab/processes';
 import { SaveFolder } from '@kubelab/lab/saves';
 import { awaitFinisher } from '../cluster/finisher.ts';
 import { storePlan } from '../cluster/restart.ts';
+import { readKubeletArgs } from '../core/kubelet-args.ts';
+import { collectNotices, requireSupported } from '../core/notices.ts';
 import { requireFeatures } from '../core/restrictions.ts';
 import { chooseKindNetwork } from '../kind/network.ts';
 import type { Reporter } from '../reporter.ts';
@@ -32,16 +34,17 @@ import { usableDriver } from '../up/choose-driver.ts';
 import { chooseParts } from '../up/choose-parts.ts';
 import { chooseRuntime, requireCrio } from '../up/choose-runtime.ts';
 import { requireCompatible } from '../up/compatibility.ts';
-import { chooseAddons, unavailableAddons } from '../up/core/addons.ts';
+import { checkAddons, chooseAddons } from '../up/core/addons.ts';
 import { describeChanges } from '../up/core/changes.ts';
-import { keptMembers } from '../up/core/kept-settings.ts';
+import { keptLists, requireApplicable } from '../up/core/kept-settings.ts';
 import { withLike } from '../up/core/like.ts';
 import { nodesOfRequest } from '../up/core/node-order.ts';
 import { choosePublishing } from '../up/core/publishing.ts';
 import { needsContainerd, withinDriverLimits } from '../up/driver-limits.ts';
 import type { UpFlags } from '../up/flags.ts';
-import { proxyChoice, proxyOfFile, requireProxyMode } from '../up/proxy-mode.ts';
-import { ignoredSettings, requestOf, requireHosts, requireRoom, unusualDefaults } from '../up/request.ts';
+import { requireOwnVersion } from '../up/other-version.ts';
+import { proxyChoice, requireProxyMode } from '../up/proxy-mode.ts';
+import { requestOf, requireHosts, requireRoom, unusualDefaults } from '../up/request.ts';
 import { bringUp, type StartedLab } from './start.ts';
 
 export interface UpOptions {
@@ -52,7 +55,7 @@ export interface UpOptions {
   readonly config: LabConfig;
   /** With `--like minikube`, the name of the context and of the first node. The default is `minikube`. */
   readonly profile?: string | undefined;
-  /** Reports a setting that has no effect. The default is the reporter's `info`. */
+  /** Reports a notice, such as about a setting that cannot matter. The default is the reporter's `info`. */
   readonly notify?: (notice: string) => void;
   /** The name of the cluster, if `kubelab kind` creates the lab. */
   readonly kindCluster?: string;
@@ -85,7 +88,6 @@ export async function upLab(options: UpOptions, report: Reporter): Promise<Start
   const lab = await (state === undefined
     ? createLab(folder, request, found, warn)
     : extendLab(await openFolder(folder), { request, ...found }, options, report));
-  for (const notice of unavailableAddons(options.settings.addons, options.config, lab.plan)) warn(notice);
 
   const { wait } = options.settings;
   return await bringUp(lab, report, wait, async (nodes) => {
@@ -187,17 +189,18 @@ export async function resolveRequest(
   const wanted = { ...requestOf(name, settings, given, current), kindCluster };
   requireRoom(wanted);
   const addons = chooseAddons(settings.addons, given, current);
-  const tell = notify ?? report.info;
-  if (current !== undefined) requireCapability(current, 'hasControlPlane', 'choose another --name');
-  for (const notice of given.notices) tell(notice);
-  if (current === undefined) for (const notice of unusualDefaults(settings, given)) tell(notice);
-  const warnings = [
-    ...featureGatesFlag['feature-gates'].warnings(wanted.featureGates ?? []),
-    ...(current === undefined
-      ? []
-      : [...ignoredSettings(settings, given, current), ...keptMembers(wanted, current)]),
-  ];
-  for (const warning of warnings) tell(notify === undefined ? `warning: ${warning}` : warning);
+  if (current !== undefined) {
+    requireCapability(current, 'hasControlPlane', 'choose another --name');
+    requireApplicable(wanted, current, readKubeletArgs(settings['kubelet-arg'] ?? []));
+  }
+
+  // Check what does not depend on the driver first, because choosing one may install packages.
+  const { tell, found } = collectNotices(file);
+  requireSupported(found());
+  await requireOwnVersion(found().otherVersions, report);
+
+  for (const notice of current === undefined ? unusualDefaults(settings, given) : keptLists(wanted, current))
+    tell(notice);
   const choice = {
     mayInstall: settings.yes === true,
     allowsHollow: settings['allow-hollow'],
@@ -212,7 +215,7 @@ export async function resolveRequest(
   requireCompatible({ ...wanted, driver }, settings, given);
   requireHosts(driver, wanted, current);
   const config = withinDriverLimits(given, describeDriver(driver), tell);
-  const proxy = proxyChoice(settings, { ...current, ...proxyOfFile(config, current, tell) });
+  const proxy = proxyChoice(settings, { ...current, ...kubeProxyOptionsOf(config) });
   await requireProxyMode({ ...proxy, driver, kindCluster }, choice);
   const parts = await chooseParts(settings, config, { ...wanted, driver }, current, report.warn);
   const runtime =
@@ -221,15 +224,26 @@ export async function resolveRequest(
       ? ((await chooseRuntime(driver, report.info)) ?? (needsContainerd(config) ? 'containerd' : undefined))
       : undefined);
   if (needsContainerd(config) && runtime !== 'containerd')
-    tell(
-      'the nodes do not run containerd, so config_path and insecure_skip_verify are ignored, and only Docker Hub mirrors apply',
+    tell.reject(
+      'the registry configuration',
+      'config_path, insecure_skip_verify and mirrors of other registries than Docker Hub need containerd',
     );
+  if (
+    (settings['publish-services'] ?? file.publishServices ?? 'none') !== 'none' &&
+    !describeDriver(driver).hasPodNetwork
+  )
+    tell.reject('publishing Services', 'hollow nodes have no network');
+  checkAddons(settings.addons, file, { driver, parts }, tell);
+  requireSupported(found());
+
   requireFeatures(gaps, { runtime, ...proxy });
   if (runtime === 'crio') await requireCrio(driver);
   const isOnKindNetwork =
     current === undefined && (await chooseKindNetwork(config, { driver, kindCluster }, tell));
   const isNew = current === undefined;
-  const publishServices = choosePublishing({ ...wanted, driver }, { isNew, isForTests }, tell);
+  const publishServices = choosePublishing({ ...wanted, driver }, { isNew, isForTests });
+  for (const notice of found().notices) (notify ?? report.info)(notice);
+
   const { workers: _, ...nodes } = nodesOfRequest(config.nodes, hostCount(wanted, current), current);
   return {
     gaps,

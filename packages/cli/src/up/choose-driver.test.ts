@@ -94,7 +94,7 @@ test('without containers, hollow nodes are used only if the user agrees', async 
   onlyPrograms(t, {});
   const answering = (answer: string) => ({
     mayInstall: false,
-    report: { ...SILENT, ask: async () => answer },
+    report: { ...SILENT, out: { ...SILENT.out, isTTY: true }, ask: async () => answer },
   });
   const failure = { message: /cannot run nodes with containers/, hint: /install Docker.*"--driver hollow"/ };
 

@@ -142,15 +142,6 @@ test('an upstream API server that is too old is rejected before a lab is planned
   await assert.rejects(up(['--upstream=apiserver', `--upstream-dir=${old}`]), /1\.33, but .* 1\.34 or newer/);
 });
 
-test('patches in a kind config file do not change the flags of an existing containerized control plane', async () => {
-  const patch = '{kind: ClusterConfiguration, apiServer: {extraArgs: {event-ttl: 5m}}}';
-  const file = JSON.stringify({ kind: 'Cluster', kubeadmConfigPatches: [patch] });
-  for (const argv of [[], ['--apiserver-arg=api-audiences=a']]) {
-    const current = await up(argv, { driver: 'docker' });
-    assert.deepEqual((await up(argv, { current, driver: 'docker', file })).extraArgs, current.extraArgs);
-  }
-});
-
 test('a repeated component flag reaches the component once for each value', async () => {
   const flags = ['--service-account-issuer=https://a', '--service-account-issuer=https://b'];
   const plan = await up(flags.map((flag) => `--apiserver-arg=${flag}`));
@@ -163,10 +154,10 @@ test('a repeated component flag reaches the component once for each value', asyn
   );
 });
 
-test('a lab in containers that was created without the component flags of a k3d file keeps its flags', async () => {
+test('a lab in containers that was created without the component flags of a k3d file rejects them', async () => {
   const file = '{kind: Simple, options: {k3s: {extraArgs: [{arg: --kube-apiserver-arg=event-ttl=10m}]}}}';
   const current = await up([], { driver: 'docker' });
-  assert.equal((await up([], { driver: 'docker', current, file })).extraArgs, undefined);
+  await assert.rejects(up([], { driver: 'docker', current, file }), /flags cannot be changed/);
   assert.deepEqual((await up([], { driver: 'docker', file })).extraArgs, {
     apiserver: { 'event-ttl': '10m' },
   });

@@ -25,12 +25,17 @@ import {
 import { findProgram, isProgram } from '@kubelab/lab/processes';
 import { clientOfStore } from '../cluster/clients.ts';
 import { flagProblem, splitKubeletArg } from '../core/kubelet-args.ts';
+import { collectNotices, requireSupported } from '../core/notices.ts';
 import { unchangeable } from '../core/up-errors.ts';
+import { checkGateEffects } from '../kind/core/switches.ts';
 import { requireCompatible } from './compatibility.ts';
 import type { UpFlags } from './flags.ts';
 import { checkVersions, type ProgramVersion } from './upstream-versions.ts';
 
-type Wanted = Pick<LabRequest, 'driver' | 'init' | 'light' | 'controlPlanePods' | 'ipFamily' | 'network'>;
+type Wanted = Pick<
+  LabRequest,
+  'driver' | 'init' | 'light' | 'controlPlanePods' | 'ipFamily' | 'network' | 'featureGates'
+>;
 
 const ANSWER_MS = 60_000;
 
@@ -48,13 +53,11 @@ export async function chooseParts(
   const named = flags.upstream?.length ? readParts(flags.upstream, '"--upstream" flag') : config.upstream;
   const parts = named ?? PARTS.filter((part) => isUpstream(current ?? {}, part));
   const folder = flags['upstream-dir'] ?? config.upstreamDir;
-  if (flags['upstream-dir'] !== undefined && parts.length === 0)
+  if (folder !== undefined && parts.length === 0 && flags.upstream?.includes('none') !== true)
     throw new UsageError(
       '"--upstream-dir" requires "--upstream"',
       'use "--upstream all" to select all four components',
     );
-  if (config.upstreamDir !== undefined && parts.length === 0)
-    warn('warning: upstreamDir is ignored, because no component runs from an upstream binary');
   const store = storeOf(flags, config) ?? current?.store;
   const controlPlane = wanted.controlPlanePods === true ? 'pods' : 'processes';
   const outside = { upstream: parts.length > 0, store: store !== undefined };
@@ -64,35 +67,26 @@ export async function chooseParts(
       'a lab with "--store" has no etcd members of its own',
       'remove "--etcd", and remove etcd from "--upstream"',
     );
+  // Upstream's components follow every gate.
+  if (parts.every((part) => part === 'etcd')) requireGateEffects(wanted.featureGates ?? [], warn);
   if (parts.includes('apiserver')) requireIpv4First(wanted, current);
   if (current !== undefined) requireSameStore(current, parts.includes('etcd'), store);
 
   const upstream: Partial<Record<Part, string>> = {};
   for (const part of parts) upstream[part] = await programFor(part, folder, current?.upstream?.[part]);
   const isFixed = current !== undefined && (wanted.driver === 'docker' || wanted.controlPlanePods === true);
-  const differs = (args: PartArgs) => JSON.stringify(args) !== JSON.stringify(current?.extraArgs ?? {});
-  // For an existing lab, ignore component flags that a kind or k3d file would change. Earlier kubelab
-  // versions ignored those flags, and their labs must still start with the same command.
-  const keepsArgs =
-    isFixed &&
-    config.writtenFor !== undefined &&
-    config.extraArgs !== undefined &&
-    differs(argsOf(flags, config, current.extraArgs));
-  if (keepsArgs)
-    warn(
-      `warning: extraArgs in the file are ignored: the control plane of lab "${current.name}" keeps the flags that it was created with`,
-    );
-  const extraArgs = argsOf(flags, keepsArgs ? { notices: [] } : config, current?.extraArgs);
+  const differ = (a: object = {}, b: object = {}) => JSON.stringify(a) !== JSON.stringify(b);
+  const extraArgs = argsOf(flags, config, current?.extraArgs);
   if (store !== undefined && extraArgs.etcd !== undefined)
     throw new UsageError('a lab with "--store" has no etcd members of its own to pass flags to');
-  if (isFixed && differs(extraArgs))
+  if (isFixed && differ(extraArgs, current.extraArgs))
     throw unchangeable(
       `the control plane of lab "${current.name}" runs in containers, whose flags cannot be changed`,
     );
-  const componentMounts = (isFixed ? undefined : config.componentMounts) ?? current?.componentMounts;
-  if (JSON.stringify(config.componentMounts ?? componentMounts) !== JSON.stringify(componentMounts))
-    warn(
-      'warning: extraVolumes in the file are ignored: the control plane keeps the files that it was created with',
+  const componentMounts = config.componentMounts ?? current?.componentMounts;
+  if (isFixed && differ(componentMounts, current.componentMounts))
+    throw unchangeable(
+      `the control plane of lab "${current.name}" runs in containers, whose extraVolumes cannot be changed`,
     );
   requireFiles({ extraArgs, componentMounts }, wanted);
   const versions: Partial<Record<Part, ProgramVersion>> = {};
@@ -108,6 +102,13 @@ export async function chooseParts(
     extraArgs: unlessEmpty(extraArgs),
     ...(componentMounts && { componentMounts }),
   };
+}
+
+function requireGateEffects(gates: readonly string[], warn: (line: string) => void): void {
+  const { tell, found } = collectNotices();
+  checkGateEffects(gates, tell);
+  requireSupported(found());
+  for (const notice of found().notices) warn(`warning: ${notice}`);
 }
 
 /** Checks the files that component flags refer to. Otherwise a missing file would be mounted as a new, empty folder. */

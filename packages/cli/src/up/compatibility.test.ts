@@ -80,7 +80,7 @@ test('an error names the flag that was typed, and its hint can be followed', asy
   );
 });
 
-test('the size of a light lab is limited only if the docker driver is given, as in earlier versions', async () => {
+test('the size of a light lab is limited whether the docker driver is given or implied', async () => {
   assert.match((await errorOf('--light --driver docker --etcd 3')) ?? '', /only one etcd member/);
-  assert.equal(await errorOf('--light --init systemd --etcd 3'), undefined);
+  assert.match((await errorOf('--light --init systemd --etcd 3')) ?? '', /only one etcd member/);
 });

@@ -12,14 +12,9 @@ import {
 import { WrongDriverError } from '../core/up-errors.ts';
 import { likeConfig } from './core/like.ts';
 import type { UpFlags } from './flags.ts';
-import { settingsOfFlags } from './setting-values.ts';
 
 /** `flags` and `config` are what the user has given. They show where a conflicting value has come from. */
-export function requireCompatible(settings: Choices, flags: UpFlags = {}, config?: LabConfig): void {
-  // Earlier versions limited the numbers only if they were given with the driver, and their labs must still start.
-  const given = { ...config, ...settingsOfFlags(flags) };
-  const { etcd, apiservers } = given.driver === undefined ? {} : given;
-  const choices = { ...settings, etcd, apiservers };
+export function requireCompatible(choices: Choices, flags: UpFlags = {}, config?: LabConfig): void {
   const [unmet] = unmetRequirements(choices);
   if (unmet === undefined) return;
 

@@ -22,7 +22,6 @@ import { testAllocator, testPlan } from '@kubelab/lab/testing';
 import { resolveRequest } from '../operations/up.ts';
 import { SILENT } from '../reporter.ts';
 import { configOfText } from './config-file.ts';
-import { unavailableAddons } from './core/addons.ts';
 import { describeChanges } from './core/changes.ts';
 import type { UpFlags } from './flags.ts';
 
@@ -40,13 +39,12 @@ async function up(before: LabPlan, file: object, settings: UpFlags = {}) {
     info: (line: string) => void said.push(line),
     warn: (line: string) => void said.push(line),
   };
-  const config = await configOfText(JSON.stringify(file), '/lab.yaml');
+  const read = await configOfText(JSON.stringify(file), '/lab.yaml');
+  // A kind file implies one API server.
+  const config = read.writtenFor === undefined ? read : { ...read, apiservers: undefined };
   const { request } = await resolveRequest({ name: 'lab', settings, config }, before, report);
   const plan = changePlan(before, request, { ...testAllocator(), port: () => nextPort++ });
-  return {
-    plan,
-    said: [...said, ...restartsOf(before, plan).postponed.map((key) => `next start: ${key}`)].join('\n'),
-  };
+  return { plan, said: said.join('\n') };
 }
 
 /** Plans the restarts of a lab whose members were all started with `before`. */
@@ -55,17 +53,17 @@ function restartsOf(before: LabPlan, plan: LabPlan) {
 }
 
 const restarted = (before: LabPlan, plan: LabPlan) =>
-  restartsOf(before, plan).restarts.map(({ member }) => member.name);
+  restartsOf(before, plan).map(({ member }) => member.name);
+const restarts = (member: string) => (plan: LabPlan) => restarted(LAB, plan).includes(member);
 const nodesOf = (plan: LabPlan) => membersOf(plan, 'node');
 const commandsOf = (plan: LabPlan) =>
   plan.members.flatMap((member) => memberCommand(plan, member, { config: '', data: '' })).join(' ');
 const marks = (plan: LabPlan) => nodesOf(plan).map((node) => marksOf(plan, node));
 const node = (settings: object) => ({ nodes: [settings, {}] });
 
-/** A change, and its result: an error, a message, a word in a member's command, or a check of the new plan. */
+/** A change, and its result: an error, a word in a member's command, or a check of the new plan. */
 type Change = { readonly file?: object; readonly flags?: UpFlags } & (
   | { readonly rejected: RegExp }
-  | { readonly reported: RegExp }
   | { readonly applied: string | ((plan: LabPlan) => unknown) }
 );
 
@@ -81,7 +79,7 @@ const kindPatch = (patch: object) => ({
 const SETTING_CHANGES: Record<SettingName, Change[]> = {
   driver: [{ file: { driver: 'hollow' }, rejected: /runs on the netns driver/ }],
   light: [{ file: { light: true }, rejected: /is not a light lab/ }],
-  timings: [{ file: { timings: 'repair' }, reported: /timings "repair" is ignored/ }],
+  timings: [{ file: { timings: 'repair' }, rejected: /was created with "--timings lab"/ }],
   runtime: [{ file: { runtime: 'containerd' }, rejected: /run docker/ }],
   cni: [{ file: { cni: 'none' }, rejected: /--cni kubelab/ }],
   init: [{ file: { init: 'systemd' }, rejected: /--init kubelab/ }],
@@ -89,22 +87,22 @@ const SETTING_CHANGES: Record<SettingName, Change[]> = {
   etcd: [{ file: { etcd: 3 }, rejected: /has 1 etcd members/ }],
   apiservers: [
     { file: { apiservers: 3 }, applied: (plan) => membersOf(plan, 'apiserver')[2] },
-    { file: { apiservers: 1 }, reported: /keeps its 2 API servers/ },
+    { file: { apiservers: 1 }, rejected: /has 2 API servers/ },
   ],
   nodes: [
     { file: { nodes: 3 }, applied: '--name=node-3' },
-    { file: { nodes: 1 }, reported: /keeps its 2 nodes: use "kubelab remove"/ },
-    { flags: { nodes: 1 }, reported: /keeps its 2 nodes/ },
+    { file: { nodes: 1 }, rejected: /has 2 nodes/ },
+    { flags: { nodes: 1 }, rejected: /has 2 nodes/ },
     { file: { nodes: [{ count: 3 }] }, applied: '--name=node-3' },
   ],
   nodePrefix: [
     { file: { nodePrefix: 'w', nodes: 3 }, applied: '--name=w03' },
-    { file: { nodePrefix: 'w' }, reported: /nodePrefix "w" applies only to nodes that are added/ },
+    { file: { nodePrefix: 'w' }, rejected: /nodePrefix "w" applies only to new nodes/ },
   ],
-  nodeCpu: [{ flags: { 'node-cpu': '2' }, reported: /--node-cpu "2" is ignored/ }],
-  nodeMemory: [{ flags: { 'node-memory': '1Gi' }, reported: /--node-memory "1Gi" is ignored/ }],
-  historyMs: [{ flags: { history: 60_000 }, reported: /next start: --history/ }],
-  keptLogs: [{ flags: { 'kept-logs': '0' }, reported: /next start: --kept-logs/ }],
+  nodeCpu: [{ flags: { 'node-cpu': '2' }, rejected: /"--node-cpu 4"/ }],
+  nodeMemory: [{ flags: { 'node-memory': '1Gi' }, rejected: /"--node-memory 4Gi"/ }],
+  historyMs: [{ flags: { history: 60_000 }, applied: restarts('apiserver-1') }],
+  keptLogs: [{ flags: { 'kept-logs': '0' }, applied: restarts('node-1') }],
   proxyMode: [{ flags: { 'proxy-mode': 'iptables' }, applied: '--proxy-mode=iptables' }],
   ipvsScheduler: [{ flags: { 'ipvs-scheduler': 'lc' }, rejected: /only has an effect in ipvs mode/ }],
   addons: [
@@ -123,13 +121,18 @@ const SETTING_CHANGES: Record<SettingName, Change[]> = {
   kubeletExtraArgs: [
     {
       file: { kubeletExtraArgs: { 'max-pods': 20 } },
-      reported: /node-1, node-2: .* max-pods "20" is ignored/,
+      rejected: /node-1, node-2: .* max-pods "20" applies only to new nodes/,
+    },
+    { flags: { 'kubelet-arg': ['max-pods=20'] }, rejected: /max-pods "20" .* none is added/ },
+    {
+      flags: { 'kubelet-arg': ['max-pods=20'], nodes: 3 },
+      applied: (plan) => nodesOf(plan)[2]?.node?.kubeletExtraArgs?.['max-pods'],
     },
   ],
   upstream: [
     { file: { upstream: ['scheduler'], upstreamDir: programs }, applied: `${programs}/kube-scheduler` },
   ],
-  upstreamDir: [{ file: { upstreamDir: programs }, reported: /upstreamDir is ignored/ }],
+  upstreamDir: [{ file: { upstreamDir: programs }, rejected: /requires "--upstream"/ }],
   store: [{ file: { store: STORE }, rejected: OWN_ETCD }],
   storeCa: [{ flags: { 'store-ca-file': 'ca.crt' }, rejected: /no URLs/ }],
   storeCert: [{ file: { store: { ...STORE, certFile: 'a', keyFile: 'b' } }, rejected: OWN_ETCD }],
@@ -143,16 +146,16 @@ const SETTING_CHANGES: Record<SettingName, Change[]> = {
     { file: { controllerManagerExtraArgs: { 'leader-elect': false } }, applied: '--leader-elect=false' },
   ],
   insecurePort: [{ file: { insecurePort: 8001 }, applied: (plan) => plan.insecurePort === 8001 }],
-  context: [{ file: { context: 'dev' }, reported: /context "dev" is ignored.* keeps the default/ }],
+  context: [{ file: { context: 'dev' }, rejected: /without "context"/ }],
   storageProvisioner: [
-    { file: { storageProvisioner: 'docker.io/hostpath' }, reported: /storageProvisioner .* ignored/ },
+    { file: { storageProvisioner: 'docker.io/hostpath' }, rejected: /without "storageProvisioner"/ },
   ],
-  conventions: [{ file: { conventions: 'kubeadm' }, reported: /conventions .* ignored/ }],
+  conventions: [{ file: { conventions: 'kubeadm' }, rejected: /without "conventions"/ }],
   loadBalancerHostname: [
-    { file: { loadBalancerHostname: 'localhost' }, reported: /loadBalancerHostname .* ignored/ },
+    { file: { loadBalancerHostname: 'localhost' }, rejected: /without "loadBalancerHostname"/ },
   ],
   publishServices: [{ file: { publishServices: 'all' }, applied: (plan) => plan.publishServices === 'all' }],
-  apiPort: [{ file: { apiPort: 7443 }, reported: /apiPort "7443" is ignored/ }],
+  apiPort: [{ file: { apiPort: 7443 }, rejected: /with "apiPort: 6443"/ }],
   listen: [{ file: { apiAddress: '127.0.0.1' }, applied: (plan) => plan.listen?.address === '127.0.0.1' }],
   certSans: [
     {
@@ -167,7 +170,7 @@ const SETTING_CHANGES: Record<SettingName, Change[]> = {
     dnsDomain: 'lab.test',
   }).map(([key, value]) => ({
     file: { network: { [key]: value } },
-    reported: new RegExp(`${key} "${value}" is ignored`),
+    rejected: new RegExp(`${key} "${value}" applies only to a new lab`),
   })),
   registries: [
     { mirrors: ['https://mirror.example'] },
@@ -176,21 +179,24 @@ const SETTING_CHANGES: Record<SettingName, Change[]> = {
     { proxy: { http: 'http://proxy.example:3128' } },
     { proxy: { https: 'http://proxy.example:3128' } },
     { proxy: { except: ['.example'] } },
-  ].map((registries) => ({ file: { registries }, reported: /next start: registries/ })),
-  featureGates: [{ file: { featureGates: { HPAScaleToZero: true } }, reported: /next start: featureGates/ }],
-  runtimeConfig: [{ file: { runtimeConfig: { 'api/beta': true } }, reported: /next start: runtimeConfig/ }],
+  ].map((registries) => ({ file: { registries }, applied: restarts('node-1') })),
+  featureGates: [
+    { file: { featureGates: { HPAScaleToZero: true } }, applied: restarts('apiserver-1') },
+    { flags: { 'feature-gates': ['SELinuxMount=true'] }, rejected: /SELinuxMount .* no effect/ },
+  ],
+  runtimeConfig: [{ file: { runtimeConfig: { 'api/beta': true } }, applied: restarts('apiserver-1') }],
 };
 
 const NODE_CHANGES: Record<keyof NodeSettings, Change[]> = {
-  name: [{ file: node({ name: 'db' }), reported: /^warning: node-1: name "db" is ignored/ }],
+  name: [{ file: node({ name: 'db' }), rejected: /^node-1: name "db" applies only/ }],
   role: [
     {
       file: node({ role: 'control-plane' }),
       applied: (plan) => marks(plan)[0]?.labels?.['node-role.kubernetes.io/control-plane'] === '',
     },
   ],
-  cpu: [{ file: node({ cpu: 2 }), reported: /node-1: cpu "2" is ignored/ }],
-  memory: [{ file: node({ memory: '1Gi' }), reported: /node-1: memory "1Gi" is ignored/ }],
+  cpu: [{ file: node({ cpu: 2 }), rejected: /node-1: cpu "2" applies only/ }],
+  memory: [{ file: node({ memory: '1Gi' }), rejected: /node-1: memory "1Gi" applies only/ }],
   labels: [
     { file: node({ labels: { zone: 'a' } }), applied: (plan) => marks(plan)[0]?.labels?.zone === 'a' },
   ],
@@ -217,17 +223,20 @@ const NODE_CHANGES: Record<keyof NodeSettings, Change[]> = {
     },
   ],
   kubeletExtraArgs: [
-    { file: node({ kubeletExtraArgs: { 'max-pods': 20 } }), reported: /node-1: .* max-pods "20" is ignored/ },
+    {
+      file: node({ kubeletExtraArgs: { 'max-pods': 20 } }),
+      rejected: /node-1: .* max-pods "20" applies only/,
+    },
   ],
   kubeProxyArgs: [
     {
       file: kindPatch({ kind: 'KubeProxyConfiguration', metricsBindAddress: '0.0.0.0:10300' }),
-      reported: /kube-proxy flag metrics-bind-address .* is ignored/,
+      rejected: /kube-proxy flag metrics-bind-address .* applies only/,
     },
   ],
 };
 
-suite('a change to an existing lab is applied, reported or rejected', () => {
+suite('a change to an existing lab is applied or rejected', () => {
   const check = async (change: Change) => {
     const result = up(LAB, change.file ?? {}, change.flags);
     if ('rejected' in change)
@@ -236,9 +245,7 @@ suite('a change to an existing lab is applied, reported or rejected', () => {
         (error) => error instanceof UsageError && change.rejected.test(error.message),
       );
 
-    const { plan, said } = await result;
-    if ('reported' in change) return assert.match(said, change.reported);
-
+    const { plan } = await result;
     const { applied } = change;
     const holds = (each: LabPlan) =>
       Boolean(typeof applied === 'string' ? commandsOf(each).includes(applied) : applied(each));
@@ -278,15 +285,46 @@ suite('add-ons', () => {
     assert.match(commandsOf(plan), /--gateway-api=true/);
   });
 
-  test('a lab says which of the requested add-ons it cannot run', () => {
-    const notices = (plan: LabPlan) =>
-      unavailableAddons(['ingress', 'metrics'], { notices: [] }, plan).join();
-    assert.equal(notices(LAB), '');
-    assert.match(notices(testPlan({ driver: 'hollow' })), /cannot serve Ingresses/);
-    assert.match(
-      notices({ ...LAB, upstream: { apiserver: '/bin/kube-apiserver' } }),
-      /install metrics-server/,
+  test('a hollow lab says that it serves no Ingresses', async () => {
+    const { said } = await up(testPlan({ driver: 'hollow' }), {}, { addons: ['ingress'] });
+    assert.match(said, /cannot serve Ingresses/);
+  });
+});
+
+suite('settings that a lab cannot apply', () => {
+  test('a hollow lab rejects ports, mounts and published Services in one error', async () => {
+    const file = {
+      ...node({ mounts: [{ hostPath: '/src' }], ports: [{ containerPort: 80 }] }),
+      publishServices: 'all',
+    };
+    await assert.rejects(
+      up(testPlan({ driver: 'hollow', nodes: 2 }), file),
+      /^UsageError: 3 settings .*\n.*port 80.*\n.*\/src.*\n.*Services/,
     );
+  });
+
+  test('another Kubernetes version needs the consent of a user or of a variable', async (t) => {
+    const config = await configOfText('{kind: Simple, image: "rancher/k3s:v1.29.1-k3s1"}', 'k3d.yaml');
+    const create = (answer?: string) =>
+      resolveRequest({ name: 'lab', settings: { driver: 'hollow', yes: true }, config }, undefined, {
+        ...SILENT,
+        out: { ...SILENT.out, isTTY: answer !== undefined },
+        ask: async () => answer ?? 'y',
+      });
+
+    for (const answer of [undefined, ''])
+      await assert.rejects(create(answer), { message: /k3s:v1.29.1/, hint: /KUBELAB_ANY_VERSION=1/ });
+    await create('y');
+
+    process.env.KUBELAB_ANY_VERSION = '1';
+    t.after(() => delete process.env.KUBELAB_ANY_VERSION);
+    await create();
+  });
+
+  test('a command that added a node with kubelet flags can be repeated', async () => {
+    const flags = { nodes: 3, 'kubelet-arg': ['max-pods=20'] };
+    const { plan } = await up(LAB, {}, flags);
+    assert.deepEqual((await up(plan, {}, flags)).plan.members, plan.members);
   });
 });
 
@@ -337,7 +375,7 @@ suite('the settings of existing nodes', () => {
   test('a node that runs the control plane keeps its role, and is changed only by its own entry', async () => {
     const before = testPlan({ controlPlanePods: true });
     const labelled = async (entry: object) =>
-      marks((await up(before, { nodes: [{ ...entry, labels: { zone: 'a' } }] })).plan);
+      marks((await up(before, { nodes: [{ ...entry, labels: { zone: 'a' } }] }, { nodes: 1 })).plan);
     assert.equal(hostedBy(before, 'node-1').length, 4);
     assert.deepEqual(
       (await labelled({})).map(({ labels }) => labels?.zone),

@@ -10,7 +10,7 @@ import { composePlan, memberCommand } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
 import { onlyPrograms } from '@kubelab/lab/testing';
 import { SILENT } from '../reporter.ts';
-import { kernelHasIpvs, proxyChoice, proxyOfFile, requireProxyMode } from './proxy-mode.ts';
+import { kernelHasIpvs, proxyChoice, requireProxyMode } from './proxy-mode.ts';
 
 const NO_IPVS = /kernel has no IPVS.*kubelab up --proxy-mode nftables" instead/;
 const hasTool = (await missingTools(['ipvsadm'])).length === 0;
@@ -69,13 +69,4 @@ test('"kubelab up" rejects --proxy-mode ipvs before it creates anything if the k
   const env = { ...process.env, KUBELAB_HOME: home };
   await assert.rejects(promisify(execFile)(process.execPath, words, { env }), { code: 1, stderr: NO_IPVS });
   assert.deepEqual(await readdir(home), []);
-});
-
-test('the proxy mode in a kind file is not applied to an existing lab that was created without a proxy mode', () => {
-  const notices: string[] = [];
-  const config = { notices: [], writtenFor: 'kind', proxyMode: 'ipvs' } as const;
-  const modes = [undefined, {}].map(
-    (lab) => proxyOfFile(config, lab, (notice) => notices.push(notice)).proxyMode,
-  );
-  assert.deepEqual([modes, notices.length], [['ipvs', undefined], 1]);
 });

@@ -2,13 +2,7 @@ import { existsSync } from 'node:fs';
 import { release } from 'node:os';
 import { UsageError } from '@kubelab/component-base';
 import { findEngine } from '@kubelab/lab/docker';
-import {
-  describeDriver,
-  kubeProxyOptionsOf,
-  type LabConfig,
-  type LabPlan,
-  type PassedSettings,
-} from '@kubelab/lab/plan';
+import { describeDriver, kubeProxyOptionsOf, type LabPlan, type PassedSettings } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
 import { missingModules } from '../doctor/kernel.ts';
 import { offerPackages } from './apt.ts';
@@ -24,21 +18,6 @@ export function proxyChoice(flags: UpFlags, current: PassedSettings | undefined)
   if (given.ipvsScheduler !== undefined && options.proxyMode !== 'ipvs')
     throw new UsageError('"--ipvs-scheduler" only has an effect in ipvs mode', 'add "--proxy-mode ipvs"');
   return options;
-}
-
-/**
- * Returns the kube-proxy options from a configuration file. For an existing lab that has no proxy mode set, the options in a config file
- * for kind or k3d are ignored, because earlier versions of kubelab ignored them too.
- */
-export function proxyOfFile(
-  config: LabConfig,
-  current: PassedSettings | undefined,
-  tell: (notice: string) => void,
-): PassedSettings {
-  const isKept = config.writtenFor !== undefined && current !== undefined && current.proxyMode === undefined;
-  if (!isKept || config.proxyMode === undefined) return kubeProxyOptionsOf(config);
-  tell(`the file's mode of kube-proxy is ignored for an existing lab: use "--proxy-mode" to change it`);
-  return {};
 }
 
 /** Checks that this machine supports the kube-proxy mode, and installs ipvsadm if the netns driver needs it. */

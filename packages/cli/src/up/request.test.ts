@@ -8,7 +8,7 @@ import { testAllocator } from '@kubelab/lab/testing';
 import { requireCompatible } from './compatibility.ts';
 import type { UpFlags } from './flags.ts';
 import { readConfigFile } from './config-file.ts';
-import { ignoredSettings, requestOf, unusualDefaults } from './request.ts';
+import { requestOf, unusualDefaults } from './request.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
 after(() => rm(folder, { recursive: true }));
@@ -83,11 +83,8 @@ test('--flannel-backend=none in a k3d file applies only to a new lab', async () 
   const create = (from: typeof config) =>
     planLab({ ...requestOf('lab', {}, from, undefined), driver: 'netns' }, testAllocator());
   const [older, newer] = [create(await read('kind: Simple')), create(config)];
-  assert.equal(requestOf('lab', {}, config, older).cni, 'kubelab');
-  assert.match(ignoredSettings({}, config, older).join(), /^--flannel-backend "none" is ignored/);
   assert.equal(requestOf('lab', {}, config, newer).cni, 'none');
-  assert.deepEqual(ignoredSettings({}, config, newer), []);
-  assert.throws(() => requestOf('lab', { cni: 'none' }, config, older), /was created with "--cni kubelab"/);
+  assert.throws(() => requestOf('lab', {}, config, older), /was created with "--cni kubelab"/);
 });
 
 test('a new lab with more than 100 nodes has no replicas and says so, unless the user sets their number', () => {

@@ -1,4 +1,3 @@
-import { compareQuantities, isQuantity } from '@kubelab/api/quantity';
 import { UsageError } from '@kubelab/component-base';
 import {
   controlPlaneNodes,
@@ -43,8 +42,9 @@ export function requestOf(
   config: LabConfig,
   current: LabPlan | undefined,
 ): Omit<LabRequest, 'driver'> & { readonly driver: DriverName | undefined } {
-  const given = givenSettings(flags, keepsNetwork(config, current) ? { ...config, cni: undefined } : config);
+  const given = givenSettings(flags, config);
   const existing = current && existingSettings(current);
+  const apiPort = current && membersOf(current, 'lb')[0]?.published.rest;
   const chosen = { ...existing, ...given };
   const implied = IMPLIED_DEFAULTS.filter(([when]) => hasChoices(chosen, when)).map(
     ([, defaults]) => defaults,
@@ -59,7 +59,8 @@ export function requestOf(
     for (const each of names) {
       requireValid(each, given);
       // A plan without a runtime uses Docker.
-      if (existing !== undefined) requireUnchanged(each, name, given, { runtime: 'docker', ...existing });
+      if (existing !== undefined)
+        requireUnchanged(each, name, given, { runtime: 'docker', apiPort, ...existing });
     }
   };
   // Of several mistakes, the most basic one is reported. The last line checks all settings.
@@ -119,39 +120,6 @@ export function unusualDefaults(flags: UpFlags, config: LabConfig): string[] {
     `A lab with more than ${NODES_MAX} nodes gets one etcd member and one API server. ` +
       'To try a failover, create it with "--etcd 3 --apiservers 2".',
   ];
-}
-
-/** Returns a notice for each given setting that an existing lab ignores, unless the lab already has that value. */
-export function ignoredSettings(flags: UpFlags, config: LabConfig, plan: LabPlan): string[] {
-  const given = givenSettings(flags, config);
-  const existing = { ...existingSettings(plan), apiPort: membersOf(plan, 'lb')[0]?.published.rest };
-  const single = SETTING_LIST.filter(({ onChange, isCompound }) => onChange === 'ignored' && !isCompound);
-  return [
-    ...single.map(({ name, flag, key }) => {
-      const field = name as keyof SettingValues;
-      return [key ?? `--${flag}`, given[field], existing[field]];
-    }),
-    ...(keepsNetwork(config, plan) ? [['--flannel-backend', config.cni, plan.cni ?? 'kubelab']] : []),
-    ['podSubnet', config.network?.podSubnet, plan.clusterCidr],
-    ['serviceSubnet', config.network?.serviceSubnet, plan.serviceCidr],
-    ['dnsDomain', config.network?.dnsDomain, plan.clusterDomain],
-  ]
-    .filter(([, wanted, kept]) => wanted !== undefined && !isSameValue(wanted, kept))
-    .map(
-      ([name, wanted, kept]) =>
-        `${name} "${wanted}" is ignored, because it applies only to new labs; lab "${plan.name}" keeps ` +
-        (kept === undefined ? 'the default' : `"${kept}"`),
-    );
-}
-
-function isSameValue(wanted: unknown, kept: unknown): boolean {
-  if (isQuantity(wanted) && isQuantity(kept)) return compareQuantities(wanted, kept) === 0;
-  return String(wanted).replaceAll(' ', '') === String(kept);
-}
-
-/** Version 0.4 ignored k3s's `--flannel-backend`, and its labs must still start with the same file. */
-function keepsNetwork(config: LabConfig, current: LabPlan | undefined): boolean {
-  return config.writtenFor === 'k3d' && current !== undefined;
 }
 
 /** Returns the single values from the flags and the file. kube-proxy's options depend on the driver, so `proxy-mode.ts` adds them later. */

@@ -6,7 +6,7 @@ import { testAllocator } from '@kubelab/lab/testing';
 import { hollowKubeletArguments } from '@kubelab/node/hollow';
 import { UP_FLAGS } from './flags.ts';
 import { configOfText } from './config-file.ts';
-import { ignoredSettings, requestOf } from './request.ts';
+import { requestOf } from './request.ts';
 
 function up(argv: readonly string[], current?: ReturnType<typeof planLab>) {
   const asked = requestOf('lab', parseFlags(UP_FLAGS, { argv }), { notices: [] }, current);
@@ -27,29 +27,15 @@ test('a flag overrides its key in the file, which overrides the default', async 
   assert.deepEqual([etcd, timings, ipFamily, apiservers], [5, 'repair', 'dual', 2]);
 });
 
-test('an existing lab rejects, ignores or stores a new value, as the setting declares', () => {
+test('an existing lab rejects or stores a new value, as the setting declares', () => {
   const lab = up(['--history=5m']);
   assert.throws(() => up(['--ip-family=dual'], lab), /has the IP family ipv4/);
   assert.throws(() => up(['--control-plane=pods'], lab), /runs as processes/);
-  assert.deepEqual(up(['--ip-family=ipv4', '--timings=kubernetes', '--node-cpu=8'], lab), lab);
-  assert.deepEqual(up(['--kept-logs=1Mi'], lab), { ...lab, keptLogs: '1Mi' });
-});
-
-test('each new value that an existing lab ignores gets a notice', async () => {
-  const ignored = async (flags: object, file: string) =>
-    ignoredSettings(flags, await configOfText(file, 'lab.yaml'), up([]));
-  const same = '{apiPort: 6443, network: {podSubnet: 10.244.0.0/16, dnsDomain: cluster.local}}';
-  assert.deepEqual(await ignored({ timings: 'lab', 'node-cpu': '4', nodes: 5 }, same), []);
-  assert.deepEqual(await ignored({ 'node-cpu': '4000m', 'node-memory': '4096Mi' }, same), []);
-  assert.deepEqual(await ignored({ 'node-cpu': '8' }, same), [
-    '--node-cpu "8" is ignored, because it applies only to new labs; lab "lab" keeps "4"',
-  ]);
-  const other =
-    '{timings: repair, apiPort: 7443, network: {podSubnet: 10.1.0.0/16, serviceSubnet: 10.2.0.0/16, dnsDomain: a.test}}';
   assert.deepEqual(
-    (await ignored({ 'node-memory': '1Gi' }, other)).map((notice) => notice.split(' ')[0]),
-    ['timings', '--node-memory', 'apiPort', 'podSubnet', 'serviceSubnet', 'dnsDomain'],
+    up(['--ip-family=ipv4', '--timings=lab', '--node-cpu=4000m', '--node-memory=4096Mi'], lab),
+    lab,
   );
+  assert.deepEqual(up(['--kept-logs=1Mi'], lab), { ...lab, keptLogs: '1Mi' });
 });
 
 test('a value outside its declared range is rejected', () => {

@@ -4,6 +4,7 @@ import { UsageError } from '@kubelab/component-base';
 import { type Setting, SETTING_LIST, SETTINGS, type SettingValues } from '@kubelab/lab/plan';
 import { invalidValue, oneOf } from '../core/flag-values.ts';
 import { unchangeable } from '../core/up-errors.ts';
+import { isSameValue } from './core/same-value.ts';
 import type { UpFlags } from './flags.ts';
 
 /** Returns the settings with a single value that the flags give, without checking them. */
@@ -40,10 +41,13 @@ export function requireUnchanged(
   given: SettingValues,
   existing: SettingValues,
 ): void {
-  const { flag = name, onChange, rejection, default: usual }: Setting = SETTINGS[name];
+  const { flag, key, onChange, rejection, default: usual }: Setting = SETTINGS[name];
   const value = existing[name] ?? usual;
-  if (onChange !== 'rejected' || given[name] === undefined || given[name] === value) return;
-  const standard = `lab "${lab}" was created ${value === undefined ? `without "--${flag}"` : `with "--${flag} ${value}"`}`;
+  if (onChange !== 'rejected' || given[name] === undefined || isSameValue(given[name], value)) return;
+
+  const [bare, withValue] =
+    flag === undefined ? [key, `${key}: ${value}`] : [`--${flag}`, `--${flag} ${value}`];
+  const standard = `lab "${lab}" was created ${value === undefined ? `without "${bare}"` : `with "${withValue}"`}`;
   const [message, hint] = rejection?.(lab, String(value)) ?? [standard];
   throw hint === undefined ? unchangeable(message) : new UsageError(message, hint);
 }

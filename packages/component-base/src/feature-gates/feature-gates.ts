@@ -65,11 +65,17 @@ function readSetting(setting: string): readonly [name: string, isOn: boolean] {
   return [name, isOn];
 }
 
+/** Returns the gates that the settings change, although kubelab's components do not follow them. */
+export function gatesWithoutEffect(settings: readonly string[]): string[] {
+  const gates = new FeatureGates(settings);
+  return [...SPECS].flatMap(([name, { isDefault, switches }]) =>
+    switches === undefined && gates.enabled(name as Feature) !== isDefault ? name : [],
+  );
+}
+
 /** Returns a warning for each setting that has no effect in kubelab or that enables an incomplete feature. */
 function gateWarnings(settings: readonly string[]): string[] {
-  const gates = new FeatureGates(settings);
-  const isIgnored = (name: string, { isDefault, switches }: FeatureSpec) =>
-    switches === undefined && gates.enabled(name as Feature) !== isDefault;
+  const withoutEffect = new Set(gatesWithoutEffect(settings));
   const wanted = new Map(settings.map(readSetting));
   return [...wanted].flatMap(([name, isOn]) => {
     const setting = `feature gate ${name}=${isOn}`;
@@ -77,13 +83,13 @@ function gateWarnings(settings: readonly string[]): string[] {
     if (spec === undefined) {
       const stage = STAGE_SWITCHES[name as keyof typeof STAGE_SWITCHES];
       const ignored = [...SPECS].filter(
-        ([each, its]) => its.stage === stage && !wanted.has(each) && isIgnored(each, its),
+        ([each, its]) => its.stage === stage && !wanted.has(each) && withoutEffect.has(each),
       );
       return ignored.length === 0
         ? []
         : `${setting} has no effect on ${ignored.length} gates in kubelab's components`;
     }
-    if (isIgnored(name, spec)) return `${setting} has no effect in kubelab's components`;
+    if (withoutEffect.has(name)) return `${setting} has no effect in kubelab's components`;
     const gap = isOn ? FEATURE_GAPS[name] : undefined;
     return gap === undefined ? [] : `${setting} is not fully implemented in kubelab. ${gap}`;
   });

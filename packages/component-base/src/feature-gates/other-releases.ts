@@ -52,7 +52,8 @@ const IRRELEVANT = words(`
   InPlacePodVerticalScalingAllocatedStatus InTreePluginPortworxUnregister PreventStaticPodAPIReferences WatchListClient
 `);
 
-function changesNothing(setting: string): boolean {
+/** Reports whether a setting of another release's or component's gate asks for what kubelab does anyway. */
+export function changesNothing(setting: string): boolean {
   const [name = '', value = ''] = setting
     .replace(/^kube:/, '')
     .split('=')

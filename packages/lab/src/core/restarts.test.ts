@@ -9,7 +9,7 @@ const LAB = testPlan({ nodes: 2, apiservers: 2 });
 const startedWith = (plan: LabPlan) =>
   new Map(plan.members.map((member) => [member.name, desiredState(plan, member)]));
 const restarts = (plan: LabPlan, actual = startedWith(LAB)) =>
-  planRestarts(plan, actual).restarts.map(({ member, changes }) => `${member.name} ${changes.join()}`);
+  planRestarts(plan, actual).map(({ member, changes }) => `${member.name} ${changes.join()}`);
 
 test('RESTART-1 a setting restarts only the members that it affects', () => {
   assert.deepEqual(restarts(LAB), []);
@@ -43,14 +43,14 @@ test('after an interrupted change, only the remaining members restart, also if t
   assert.deepEqual(restarts(LAB, actual), ['apiserver-1 --event-ttl']);
 });
 
-test('a setting that waits for the next start is reported for as long as a member lacks it', () => {
-  const plan = { ...LAB, historyMs: 60_000, registries: { mirrors: ['https://mirror.example'] } };
-  assert.deepEqual(planRestarts(plan, startedWith(LAB)), {
-    restarts: [],
-    postponed: ['--history', 'registries'],
-  });
-  assert.deepEqual(planRestarts(plan, startedWith(plan)).postponed, []);
-  assert.deepEqual(planRestarts(plan, new Map()).postponed, []);
+test('a feature gate, the history and the registries restart the members that use them', () => {
+  const restarted = (changes: Partial<LabPlan>) => restarts({ ...LAB, ...changes }).join();
+  assert.match(restarted({ featureGates: ['HPAScaleToZero=true'] }), /apiserver-1 --feature-gates.*node-2/);
+  assert.match(
+    restarted({ historyMs: 60_000 }),
+    /^apiserver-1 --etcd-compaction-interval,apiserver-2 [^,]*$/,
+  );
+  assert.match(restarted({ registries: { mirrors: ['https://mirror.example'] } }), /node-1 registries/);
 });
 
 test("a member's record does not contain the password of a proxy", () => {

@@ -32,44 +32,22 @@ export interface Restart {
   readonly changes: readonly string[];
 }
 
-export interface RestartPlan {
-  readonly restarts: readonly Restart[];
-  /** Changed settings that do not trigger a restart. They take effect when the user restarts the members. */
-  readonly postponed: readonly string[];
-}
-
 /** Returns the restarts needed to make the running members in `actual` match the lab's plan. */
-export function planRestarts(plan: LabPlan, actual: ReadonlyMap<string, StartedWith>): RestartPlan {
-  const restarts: Restart[] = [];
-  const postponed = new Set<string>();
-
-  for (const member of plan.members) {
+export function planRestarts(plan: LabPlan, actual: ReadonlyMap<string, StartedWith>): Restart[] {
+  return plan.members.flatMap((member) => {
     const has = actual.get(member.name);
-    const wants = desiredState(plan, member);
-    if (has === undefined || isDeepStrictEqual(has, wants)) continue;
-
-    const changes = differences(plan, member, has, (name) => !POSTPONED.has(name));
-    if (changes.length > 0) restarts.push({ member, changes });
-    else
-      for (const [name, title] of POSTPONED)
-        if (differences(plan, member, has, (each) => each === name).length > 0) postponed.add(title);
-  }
-
-  return { restarts, postponed: [...postponed] };
+    const changes = has === undefined ? [] : differences(plan, member, has);
+    return changes.length === 0 ? [] : { member, changes };
+  });
 }
-
-/** Maps each setting that waits for a member's next start to its configuration key or flag. */
-const POSTPONED: ReadonlyMap<string, string> = new Map(
-  SETTING_LIST.filter(
-    ({ onChange, passTo, isCompound }) => onChange === 'stored' && (passTo ?? isCompound),
-  ).map(({ name, key, flag }) => [name, key ?? `--${flag}`]),
-);
 
 const PROGRAM = 'the binary';
 
 const FIELDS = [
-  ...SETTING_LIST.filter(({ onChange }) => onChange === 'restarts').map(({ name }) => name),
-  ...[...POSTPONED.keys()].filter((name) => name !== 'registries'),
+  // The registries may contain a password, so they are recorded as an input without it.
+  ...SETTING_LIST.flatMap(({ name, onChange }) =>
+    onChange === 'restarts' && name !== 'registries' ? name : [],
+  ),
   'extraArgs',
   'componentMounts',
   'clusterCidr',
@@ -117,18 +95,11 @@ function inputsOf(plan: LabPlan, { kind, published, node = {} }: MemberPlan): Va
   }
 }
 
-/** Returns the names of a member's changed flags and inputs, considering only what `isSelected` accepts. */
-function differences(
-  plan: LabPlan,
-  member: MemberPlan,
-  has: StartedWith,
-  isSelected: (name: string) => boolean,
-): string[] {
+/** Returns the names of a member's changed flags and inputs. */
+function differences(plan: LabPlan, member: MemberPlan, has: StartedWith): string[] {
   const wants = desiredState(plan, member);
   const differing = (actual: Values, desired: Values) =>
-    Object.keys({ ...actual, ...desired }).filter(
-      (name) => isSelected(name) && !isDeepStrictEqual(actual[name], desired[name]),
-    );
+    Object.keys({ ...actual, ...desired }).filter((name) => !isDeepStrictEqual(actual[name], desired[name]));
   // An input that an earlier version did not record is unknown, and does not count as changed.
   const inputs = differing(has.inputs, wants.inputs).filter(
     (name) => name in has.inputs && name in wants.inputs,

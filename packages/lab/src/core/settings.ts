@@ -110,6 +110,10 @@ export interface LabConfig extends KeptSettings, RequestSettings, KindAddons, Om
   readonly loopbackPorts?: readonly NodePort[] | undefined;
   /** The URLs in a kind configuration file that probably point to a container on the Docker network `kind`. */
   readonly containerUrls?: readonly string[] | undefined;
-  /** A message for each setting in the file that kubelab does not support. */
+  /** Messages that do not stop the command, such as about a setting that cannot matter in a lab. */
   readonly notices: readonly string[];
+  /** A message for each setting that could matter, and that kubelab cannot apply. */
+  readonly unsupported?: readonly string[] | undefined;
+  /** The settings that ask for another Kubernetes than kubelab's, such as `image kindest/node:v1.30.0`. */
+  readonly otherVersions?: readonly string[] | undefined;
 }

@@ -20,10 +20,10 @@ export interface Setting {
   /** If there is none, the driver or the component chooses. A plan stores no default, so changing one also affects existing labs. */
   readonly default?: string | number | boolean;
   /**
-   * What `up` does with a new value for an existing lab. It is `rejected`, `ignored` with a warning, used for members that `up` `adds`,
-   * `stored` for the next start of a component, or stored and applied at once, which `restarts` the affected members.
+   * What `up` does with a new value for an existing lab. It is `rejected`, used for members that `up` `adds`,
+   * `stored` and applied without a restart, or stored and applied by `restarts` of the affected members.
    */
-  readonly onChange: 'rejected' | 'ignored' | 'adds' | 'stored' | 'restarts';
+  readonly onChange: 'rejected' | 'adds' | 'stored' | 'restarts';
   /** Replaces the standard error for a rejected change. `value` is the lab's current value. */
   readonly rejection?: (lab: string, value: string) => readonly [message: string, hint?: string];
   readonly description?: string;
@@ -85,7 +85,7 @@ export const SETTINGS = {
     values: ['lab', 'light', 'repair', 'kubernetes'],
     hint: 'use lab, light, repair or kubernetes',
     default: 'lab',
-    onChange: 'ignored',
+    onChange: 'rejected',
     description:
       'how fast failures are handled: lab (within seconds, the default), light (five times slower), ' +
       "repair (pods stay on a failed node for five minutes; the default with --init systemd) or kubernetes (upstream's timeouts)",
@@ -172,14 +172,14 @@ export const SETTINGS = {
     flag: 'node-cpu',
     minimum: '100m',
     default: '4',
-    onChange: 'ignored',
+    onChange: 'rejected',
     description: 'the CPU capacity of each node (default 4)',
   },
   nodeMemory: {
     flag: 'node-memory',
     minimum: '128Mi',
     default: '4Gi',
-    onChange: 'ignored',
+    onChange: 'rejected',
     description: 'the memory capacity of each node (default 4Gi)',
   },
   historyMs: {
@@ -188,7 +188,7 @@ export const SETTINGS = {
     range: [60_000, 24 * 3_600_000],
     hint: 'use a duration from 1m to 24h',
     default: 30 * 60_000,
-    onChange: 'stored',
+    onChange: 'restarts',
     passTo: { component: 'apiserver', flag: 'etcd-compaction-interval' },
     description:
       "how far back the dashboard's time bar can go (default 30m); a longer history uses more memory",
@@ -197,7 +197,7 @@ export const SETTINGS = {
     flag: 'kept-logs',
     minimum: '0',
     hint: 'use a quantity such as 500Mi, or 0 to keep no logs',
-    onChange: 'stored',
+    onChange: 'restarts',
     passTo: {
       component: 'kubelet',
       flag: 'removed-pod-logs-max',
@@ -277,14 +277,14 @@ export const SETTINGS = {
     onChange: 'stored',
     description: 'also serve the API on this loopback port without credentials, as the administrator',
   },
-  context: { key: 'context', onChange: 'ignored' },
+  context: { key: 'context', onChange: 'rejected' },
   storageProvisioner: {
     key: 'storageProvisioner',
     values: ['k8s.io/minikube-hostpath', 'docker.io/hostpath'],
-    onChange: 'ignored',
+    onChange: 'rejected',
   },
-  conventions: { key: 'conventions', values: ['kubeadm'], onChange: 'ignored' },
-  loadBalancerHostname: { key: 'loadBalancerHostname', values: ['localhost'], onChange: 'ignored' },
+  conventions: { key: 'conventions', values: ['kubeadm'], onChange: 'rejected' },
+  loadBalancerHostname: { key: 'loadBalancerHostname', values: ['localhost'], onChange: 'rejected' },
   publishServices: {
     flag: 'publish-services',
     key: 'publishServices',
@@ -294,7 +294,7 @@ export const SETTINGS = {
     description:
       'the ports of Services that respond on localhost: node-ports (the default for a new lab), all to add load balancer ports, or none',
   },
-  apiPort: { key: 'apiPort', type: 'number', range: [1, 65_535], onChange: 'ignored', hasNoField: true },
+  apiPort: { key: 'apiPort', type: 'number', range: [1, 65_535], onChange: 'rejected', hasNoField: true },
   listen: {
     flag: 'listen',
     key: 'apiAddress',
@@ -313,20 +313,20 @@ export const SETTINGS = {
     rejection: (lab, value) => [`lab "${lab}" has the IP family ${value}`],
     description: 'the IP family of the pods, Services and nodes of a new lab: ipv4 (default), ipv6 or dual',
   },
-  network: { key: 'network', onChange: 'ignored', isCompound: true, hasNoField: true },
-  registries: { key: 'registries', onChange: 'stored', isCompound: true },
+  network: { key: 'network', onChange: 'rejected', isCompound: true, hasNoField: true },
+  registries: { key: 'registries', onChange: 'restarts', isCompound: true },
   featureGates: {
     flag: 'feature-gates',
     key: 'featureGates',
     type: 'list',
-    onChange: 'stored',
+    onChange: 'restarts',
     isCompound: true,
   },
   runtimeConfig: {
     flag: 'runtime-config',
     key: 'runtimeConfig',
     type: 'list',
-    onChange: 'stored',
+    onChange: 'restarts',
     isCompound: true,
     description: 'API versions to enable or disable, such as api/beta=true or group/version=true',
   },

@@ -1,6 +1,5 @@
 /** Turns kind's configuration, flags and environment into the configuration of a lab. Pure. */
 import { quantityValue } from '@kubelab/api/quantity';
-import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import {
   DRIVER_NAMES,
   type DriverName,
@@ -14,10 +13,11 @@ import {
 } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
 import { CONTROL_PLANE } from '../../core/node-settings.ts';
-import { cannotSkip } from './config.ts';
+import { collectNotices, type Tell } from '../../core/notices.ts';
+import { ONLY_KIND_SKIPS } from './config.ts';
 import { ACCOUNT_KEY } from './kubeadm/cluster.ts';
 import { DEFAULT_CLUSTER, labNameOf, nodeNamesOf, requireClusterName } from './names.ts';
-import { OUTSIDE_NODES } from './nodes.ts';
+import { OUTSIDE_NODES, versionOfImage } from './nodes.ts';
 
 export const DRIVER_VARIABLE = 'KUBELAB_KIND_DRIVER';
 const EXTRAS_VARIABLE = 'KUBELAB_KIND_EXTRAS';
@@ -52,20 +52,17 @@ export function clusterConfig(
   const roles = nodes.map(({ labels = {} }) => (CONTROL_PLANE in labels ? 'control-plane' : 'worker'));
   if (!roles.includes('control-plane')) throw new Error('must have at least one control-plane node');
   const names = nodeNamesOf(cluster, roles);
-  const notices = [...file.notices];
+  const { tell, found } = collectNotices(file);
   if (names[0] !== `${cluster}-${roles[0]}`)
-    notices.push(
+    tell(
       `the cluster name is too long or not valid for host names, so the first node is named "${names[0]}"`,
     );
-  if (flags.image)
-    notices.push(
-      `--image ${flags.image} is ignored: the cluster runs kubelab's Kubernetes ${KUBERNETES_VERSION}`,
-    );
-  const driver = driverOf(env, notices);
+  if (flags.image) tell.version(`the image ${flags.image}`, versionOfImage(flags.image));
+  const driver = driverOf(env, tell);
   const hasPods = hasControlPlanePods(env, file, driver);
   // The file's reader cannot know that this cluster skips phases, or where its control plane runs.
-  const isWrong = (notice: string) =>
-    file.skippedPhases?.map(cannotSkip).includes(notice) || (hasPods && notice.endsWith(OUTSIDE_NODES));
+  const isWrong = (problem: string) =>
+    problem.endsWith(ONLY_KIND_SKIPS) || (hasPods && problem.endsWith(OUTSIDE_NODES));
   const config: LabConfig = {
     ...file,
     // As with kind, each control-plane node has one etcd member.
@@ -85,7 +82,8 @@ export function clusterConfig(
       name: node.name ?? names[index],
       ...(hasPods && roles[index] === 'control-plane' && { role: 'control-plane' }),
     })),
-    notices: notices.filter((notice) => !isWrong(notice)),
+    ...found(),
+    unsupported: file.unsupported?.filter((problem) => !isWrong(problem)),
   };
   return { cluster, config };
 }
@@ -156,14 +154,14 @@ function hasControlPlanePods(
   return true;
 }
 
-function driverOf(env: NodeJS.ProcessEnv, notices: string[]): DriverName | undefined {
+function driverOf(env: NodeJS.ProcessEnv, tell: Tell): DriverName | undefined {
   const { [DRIVER_VARIABLE]: wanted, KIND_EXPERIMENTAL_PROVIDER: provider } = env;
   if (provider === 'podman')
-    notices.push(
+    tell(
       'KIND_EXPERIMENTAL_PROVIDER=podman: if Docker is running too, set DOCKER_HOST to the socket of podman',
     );
   else if (provider && provider !== 'docker')
-    notices.push(
+    tell(
       `KIND_EXPERIMENTAL_PROVIDER=${provider} is ignored: kubelab uses the engine that the docker command connects to`,
     );
   if (!wanted) return provider === 'docker' || provider === 'podman' ? 'docker' : undefined;
@@ -171,6 +169,6 @@ function driverOf(env: NodeJS.ProcessEnv, notices: string[]): DriverName | undef
   if (driver === undefined)
     throw new Error(`invalid ${DRIVER_VARIABLE} "${wanted}": use docker, netns or hollow`);
   if (driver === 'hollow')
-    notices.push(`${DRIVER_VARIABLE}=hollow: the nodes only simulate pods and run no containers`);
+    tell(`${DRIVER_VARIABLE}=hollow: the nodes only simulate pods and run no containers`);
   return driver;
 }

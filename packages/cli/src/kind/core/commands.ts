@@ -26,7 +26,7 @@ const nodes = { type: 'list', description: 'load only into these nodes, separate
 /** kind's commands, keyed by the command as it is typed. */
 const KIND_COMMANDS = {
   'build node-image': {
-    summary: 'Only prints a warning, because kubelab does not use node images',
+    summary: 'Builds nothing, because kubelab does not use node images; needs KUBELAB_ANY_VERSION=1',
     flags: {},
     words: '[SOURCE]',
   },
@@ -37,7 +37,7 @@ const KIND_COMMANDS = {
       config: { type: 'string', description: 'a kind configuration file, or - for stdin' },
       image: {
         type: 'string',
-        description: 'ignored with a warning, because kubelab has one Kubernetes version',
+        description: "a node image; for another Kubernetes version than kubelab's, set KUBELAB_ANY_VERSION=1",
       },
       retain: { type: 'boolean', description: 'keep the cluster for debugging if its creation fails' },
       wait: { type: 'duration', description: 'how long the nodes may take to be ready (at least 3m)' },
@@ -99,9 +99,7 @@ export const KIND: Tool = {
   aliases: {},
   rejected: { completion: 'use "kubelab completion", which also completes "kubelab kind"' },
   decisions: {
-    'build node-image': [
-      accepted('image= base-image= type= arch=', 'the command warns that it builds nothing'),
-    ],
+    'build node-image': [accepted('image= base-image= type= arch=', 'the command builds nothing')],
   },
 };
 

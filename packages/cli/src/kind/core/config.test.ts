@@ -3,23 +3,33 @@ import { mkdtemp, mkdtempDisposable, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { suite, test } from 'node:test';
-import { describeDriver, mountAt, withArgs } from '@kubelab/lab/plan';
+import { describeDriver, type DriverName, type LabConfig, mountAt, withArgs } from '@kubelab/lab/plan';
+import { collectNotices } from '../../core/notices.ts';
 import { configOfText } from '../../up/config-file.ts';
 import { withinDriverLimits } from '../../up/driver-limits.ts';
 import { chooseKindNetwork } from '../network.ts';
 
 const TAINT = 'node-role.kubernetes.io/control-plane:NoSchedule';
-const read = (file: object) => configOfText(JSON.stringify({ kind: 'Cluster', ...file }), 'kind.yaml');
+async function read(file: object) {
+  const config = await configOfText(JSON.stringify({ kind: 'Cluster', ...file }), 'kind.yaml');
+  return { ...config, remarks: [...config.notices, ...(config.unsupported ?? [])] };
+}
 const patched = (...kubeadmConfigPatches: string[]) => read({ kubeadmConfigPatches });
 const cluster = (fields: string) => `{kind: ClusterConfiguration, ${fields}}`;
 const apiArgs = (args: string) => cluster(`apiServer: {extraArgs: ${args}}`);
+function withDriver(config: LabConfig, driver: DriverName) {
+  const { tell, found } = collectNotices();
+  withinDriverLimits(config, describeDriver(driver), tell);
+  return found();
+}
+const subjects = (lines: readonly string[] = []) => lines.map((line) => line.split(/ is | are /)[0]);
 const versioned = (version: string, patch: string) =>
   `{apiVersion: kubeadm.k8s.io/${version}, ${patch.slice(1)}`;
 
 suite('kubeadm patches', () => {
   test('cluster-level patches are applied before node-level patches, and merge patches before JSON patches', async () => {
     const add = '[{op: add, path: /apiServer/extraArgs/-, value: {name: oidc-client-id, value: json}}]';
-    const { extraArgs, certSans, network, notices } = await read({
+    const { extraArgs, certSans, network, remarks } = await read({
       kubeadmConfigPatchesJSON6902: [{ kind: 'ClusterConfiguration', patch: add }],
       kubeadmConfigPatches: [
         `${apiArgs('{event-ttl: 1m, api-audiences: a, v: 5}')}\n---\n${cluster('apiServer: {certSANs: [a.test]}')}`,
@@ -36,7 +46,7 @@ suite('kubeadm patches', () => {
     });
     assert.deepEqual(extraArgs, { apiserver: { 'event-ttl': '2m', 'oidc-client-id': 'json' } });
     assert.deepEqual(
-      [certSans, network?.serviceSubnet, notices],
+      [certSans, network?.serviceSubnet, remarks],
       [['a.test', '192.0.2.1'], '10.50.0.0/16', []],
     );
   });
@@ -50,7 +60,7 @@ suite('kubeadm patches', () => {
       });
 
     for (const paths of [[key, pub], ['/etc/kubernetes']]) {
-      const { extraArgs, componentMounts, notices } = await mounting(
+      const { extraArgs, componentMounts, remarks } = await mounting(
         paths,
         `{service-account-key-file: ${pub}}`,
       );
@@ -59,7 +69,7 @@ suite('kubeadm patches', () => {
         'controller-manager': { 'service-account-private-key-file': key },
       });
       assert.equal(mountAt(componentMounts?.['controller-manager'] ?? [], key)?.hostPath, `/host${key}`);
-      assert.deepEqual(notices, []);
+      assert.deepEqual(remarks, []);
     }
 
     const shared = {
@@ -106,12 +116,12 @@ suite('kubeadm patches', () => {
         undefined,
         /^kubeadmConfigPatches\[0\] is ignored/,
       ],
-      ['kindest/node:v1.30.0', [versioned('v1beta4', recent), versioned('v1beta3', old)], '3m', /^image is/],
+      ['kindest/node:v1.30.0', [versioned('v1beta4', recent), versioned('v1beta3', old)], '3m', /^$/],
     ];
     for (const [image, kubeadmConfigPatches, ttl, notice] of cases) {
-      const { extraArgs, notices } = await read({ kubeadmConfigPatches, nodes: [{ image }] });
+      const { extraArgs, remarks } = await read({ kubeadmConfigPatches, nodes: [{ image }] });
       assert.equal(extraArgs?.apiserver?.['event-ttl'], ttl);
-      assert.match(notices.join('\n'), notice);
+      assert.match(remarks.join('\n'), notice);
     }
   });
 
@@ -152,7 +162,7 @@ suite('kubeadm patches', () => {
   });
 
   test('KubeletConfiguration and KubeProxyConfiguration patches are converted to command-line flags', async () => {
-    const { nodes, proxyMode, ipvsScheduler, notices } = await patched(
+    const { nodes, proxyMode, ipvsScheduler, remarks } = await patched(
       '{kind: KubeletConfiguration, systemReserved: {cpu: 1}, evictionHard: {memory.available: 1Gi}, logging: {verbosity: 4}}',
       '{kind: KubeProxyConfiguration, mode: ipvs, ipvs: {scheduler: lc}, metricsBindAddress: 0.0.0.0}',
     );
@@ -164,11 +174,11 @@ suite('kubeadm patches', () => {
       'metrics-bind-address': '0.0.0.0:10249',
       'secure-port': '0',
     });
-    assert.deepEqual([proxyMode, ipvsScheduler, notices], ['ipvs', 'lc', []]);
+    assert.deepEqual([proxyMode, ipvsScheduler, remarks], ['ipvs', 'lc', []]);
   });
 
   test('the settings for container log limits, cloud-provider, dnsSearch and unsafe-no-fsync are converted to flags', async () => {
-    const { nodes, extraArgs, notices } = await read({
+    const { nodes, extraArgs, remarks } = await read({
       networking: { dnsSearch: [] },
       kubeadmConfigPatches: [
         '{kind: KubeletConfiguration, containerLogMaxSize: 1Mi, containerLogMaxFiles: 2}',
@@ -183,7 +193,7 @@ suite('kubeadm patches', () => {
       'cloud-provider': 'external',
       'dns-search': '.',
     });
-    assert.deepEqual([extraArgs, notices], [{ etcd: { 'unsafe-no-fsync': 'true' } }, []]);
+    assert.deepEqual([extraArgs, remarks], [{ etcd: { 'unsafe-no-fsync': 'true' } }, []]);
   });
 
   test("the files in patches.directory apply to their node in kubeadm's order", async (t) => {
@@ -204,7 +214,7 @@ suite('kubeadm patches', () => {
     const {
       nodes = [],
       extraArgs,
-      notices,
+      unsupported = [],
     } = await read({
       kubeadmConfigPatches: ['Init', 'Join'].map(
         (kind) => `{kind: ${kind}Configuration, patches: {directory: /p}}`,
@@ -217,8 +227,8 @@ suite('kubeadm patches', () => {
     );
     assert.deepEqual(extraArgs, { apiserver: { 'event-ttl': '1m\n2m' } });
     assert.match(
-      notices.join('\n'),
-      /^\/spec\/hostPID in the patch \/p\/kube-scheduler.yaml .*\npatches.directory \/p is ignored.*$/,
+      unsupported.join('\n'),
+      /^\/spec\/hostPID in the patch \/p\/kube-scheduler.yaml .*\npatches.directory \/p is not supported.*$/,
     );
   });
 
@@ -228,7 +238,7 @@ suite('kubeadm patches', () => {
       patch: JSON.stringify(values.map((value) => ({ op: 'add', path: `${at}/-`, value: { name, value } }))),
     });
     const kubelet = '/nodeRegistration/kubeletExtraArgs';
-    const { extraArgs, nodes, notices } = await read({
+    const { extraArgs, nodes, remarks } = await read({
       kubeadmConfigPatchesJSON6902: [
         add(
           'ClusterConfiguration',
@@ -257,53 +267,55 @@ suite('kubeadm patches', () => {
       'allowed-unsafe-sysctls': 'net.*,kernel.msg*',
       'max-pods': '8',
     });
-    assert.deepEqual(notices, []);
+    assert.deepEqual(remarks, []);
   });
 
   test('the hint for a flag that Kubernetes has renamed gives its current name', async () => {
     await assert.rejects(patched(apiArgs('{service-account-api-audiences: a}')), {
       hint: 'did you mean --api-audiences?',
     });
-    const { notices } = await patched(
+    const { unsupported } = await patched(
       cluster('controllerManager: {extraArgs: {experimental-cluster-signing-duration: 1h}}'),
     );
-    assert.match(notices.join(), /did you mean --cluster-signing-duration\?$/);
+    assert.match(String(unsupported), /did you mean --cluster-signing-duration\?$/);
   });
 
-  test('each ignored key is reported by name', async () => {
-    const { notices } = await patched(
+  test('each key that cannot matter is reported by name, and each other one is rejected', async () => {
+    const { notices, unsupported = [] } = await patched(
       cluster(
         'imageRepository: r.test, scheduler: {extraArgs: {permit-port-sharing: true, bind-address: 0.0.0.0}}',
       ),
-      apiArgs('{request-timeout: 5m, enable-aggregator-routing: true, feature-gates: Gone=true}'),
-      '{kind: KubeletConfiguration, podPidsLimit: 9, memorySwap: {swapBehavior: LimitedSwap}}',
+      apiArgs(
+        '{request-timeout: 5m, enable-aggregator-routing: true, feature-gates: "Gone=true,EphemeralContainers=true,SELinuxMount=true"}',
+      ),
+      '{kind: KubeletConfiguration, memorySwap: {swapBehavior: LimitedSwap}}',
       '{kind: InitConfiguration, skipPhases: [etcd], nodeRegistration: {name: other}}',
     );
+    assert.match(notices.join(), /imageRepository.*permit-port-sharing|permit-port-sharing.*imageRepository/);
     const keys = [
-      'imageRepository',
-      'permit-port-sharing',
       'request-timeout',
       'Gone',
-      'podPidsLimit',
+      'SELinuxMount',
       'swapBehavior',
+      'skipPhases',
+      'nodeRegistration.name',
     ];
-    for (const key of [...keys, 'skipPhases', 'nodeRegistration.name'])
-      assert.ok(notices.join().includes(key), key);
-    assert.equal(notices.length, 8);
+    for (const key of keys) assert.ok(unsupported.join().includes(key), key);
+    assert.equal(unsupported.length, keys.length);
   });
 
-  test('a patch that sets an empty path, removes a field or lowers the minimum TLS version causes a notice', async () => {
-    const { notices } = await patched(
+  test('a patch that sets an empty path, removes a field or lowers the minimum TLS version is rejected', async () => {
+    const { unsupported = [] } = await patched(
       apiArgs("{requestheader-client-ca-file: '', tls-min-version: VersionTLS11}"),
       '{kind: KubeletConfiguration, evictionHard: null}',
     );
     for (const notice of [
       /ca-file .* an empty path/,
-      /tls-min-version .* ignored/,
+      /tls-min-version .* not supported/,
       /evictionHard .* removing it/,
     ])
-      assert.match(notices.join('\n'), notice);
-    assert.deepEqual((await patched(apiArgs('{tls-min-version: VersionTLS12}'))).notices, []);
+      assert.match(unsupported.join('\n'), notice);
+    assert.deepEqual((await patched(apiArgs('{tls-min-version: VersionTLS12}'))).unsupported, []);
   });
 
   const rejected: [patch: string, message: RegExp][] = [
@@ -368,12 +380,12 @@ suite('other settings in kind configuration files', () => {
       assert.equal((await read({ containerdConfigPatches: [text] })).registries?.hostsDir, '/etc/certs.d');
   });
 
-  test('an unsupported containerd setting causes a notice, whatever the type of its value', async () => {
+  test('an unsupported containerd setting is rejected, whatever the type of its value', async () => {
     const toml = 'a = 2024-01-01\nb = 9223372036854775807\nc = []\nd = [[{ e = 1 }]]\n[[f]]\ng = 1.5';
     assert.deepEqual(
-      (await read({ containerdConfigPatches: [toml] })).notices,
+      (await read({ containerdConfigPatches: [toml] })).unsupported,
       ['a', 'b', 'c', 'd.e', 'f.g'].map(
-        (key) => `containerdConfigPatches: ${key} is ignored: kubelab has no equivalent`,
+        (key) => `containerdConfigPatches: ${key} is not supported: kubelab has no equivalent`,
       ),
     );
   });
@@ -416,25 +428,36 @@ suite('other settings in kind configuration files', () => {
     );
   });
 
-  test('a mount at /var/local-path-provisioner or a mapping of containerPort 6443 causes a notice', async () => {
-    const extraMounts = [{ hostPath: '/a', containerPath: '/var/local-path-provisioner/' }];
-    const { notices } = await read({
+  test('a mount at /var/lib/etcd or a mapping of containerPort 6443 is rejected', async () => {
+    const extraMounts = [{ hostPath: '/a', containerPath: '/var/lib/etcd/' }];
+    const { unsupported } = await read({
       nodes: [{ extraMounts, extraPortMappings: [{ containerPort: 6443 }] }],
     });
-    assert.match(
-      notices.join('\n'),
-      /^the mount .* has no effect.*\nport 6443 does not reach the control plane/,
+    assert.deepEqual(subjects(unsupported), ['the mount /var/lib/etcd/', 'port 6443']);
+  });
+
+  test('a mounted CA is rejected, because the cluster would not use it', async () => {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'kubelab-test-'));
+    const rejects = async (containerPath: string) =>
+      (await read({ nodes: [{ extraMounts: [{ hostPath: folder.path, containerPath }] }] })).unsupported
+        ?.length;
+    assert.deepEqual(
+      [await rejects('/etc/kubernetes/pki'), await rejects('/etc/kubernetes/pki/ca.crt')],
+      [0, 1],
     );
+
+    await writeFile(join(folder.path, 'ca.crt'), '');
+    assert.equal(await rejects('/etc/kubernetes/pki'), 1);
   });
 
   test('a port mapping for port 6443 publishes the API, unless it conflicts with the networking settings', async () => {
     const mapped = async (port: object, networking = {}, role = 'control-plane') => {
       const extraPortMappings = [{ containerPort: 6443, hostPort: 7443, ...port }];
-      const { apiAddress, apiPort, nodes, notices } = await read({
+      const { apiAddress, apiPort, nodes, unsupported } = await read({
         networking,
         nodes: [{ role, extraPortMappings }, {}],
       });
-      return [apiAddress, apiPort, nodes?.[0]?.ports?.length, notices.length];
+      return [apiAddress, apiPort, nodes?.[0]?.ports?.length, unsupported?.length];
     };
     assert.deepEqual(await mapped({}), ['127.0.0.1', 7443, 0, 0]);
     assert.deepEqual(await mapped({ listenAddress: '0.0.0.0' }), ['0.0.0.0', 7443, 0, 0]);
@@ -466,7 +489,7 @@ suite('other settings in kind configuration files', () => {
     }
   });
 
-  test("a mount that would hide the container runtime's files is skipped and reported", async () => {
+  test("a mount that would hide the container runtime's files is rejected", async () => {
     const dropped = [
       '/var/run/containerd/',
       '/run/containerd/containerd.sock',
@@ -478,55 +501,38 @@ suite('other settings in kind configuration files', () => {
     const kept = ['/var/run/spiffe', '/run/containerd-host', '/host/run/docker.sock', '/var/runner'];
     const extraMounts = [...dropped, ...kept].map((containerPath) => ({ hostPath: '/a', containerPath }));
     const config = await read({ nodes: [{ extraMounts }, { role: 'worker', extraMounts }] });
-    for (const driver of ['netns', 'docker'] as const) {
-      const notices: string[] = [];
-      const { nodes } = withinDriverLimits(config, describeDriver(driver), (notice) => notices.push(notice));
+    for (const driver of ['netns', 'docker'] as const)
       assert.deepEqual(
-        nodes?.map(({ mounts }) => mounts?.map((mount) => mount.containerPath)),
-        [kept, kept],
+        subjects(withDriver(config, driver).unsupported),
+        dropped.map((path) => `the mount ${path}`),
       );
-      assert.deepEqual(
-        notices.map((notice) => /^the mount (\S+) is ignored/.exec(notice)?.[1]),
-        dropped,
-      );
-    }
   });
 
-  test("mounting the host's /proc causes a warning only with the netns driver", async () => {
-    const noticeCount = async (hostPath: string, driver: 'netns' | 'docker') => {
-      const config = await read({ nodes: [{ extraMounts: [{ hostPath, containerPath: '/host' }] }] });
-      const notices: string[] = [];
-      withinDriverLimits(config, describeDriver(driver), (notice) => notices.push(notice));
-      return notices.length;
-    };
-    for (const path of ['/proc', '/proc/', '/proc/1/ns'])
-      assert.equal(await noticeCount(path, 'netns'), 1, path);
-    assert.equal(await noticeCount('/proc/cpuinfo', 'netns'), 0);
-    assert.equal(await noticeCount('/proc', 'docker'), 0);
+  test("mounting the host's /proc is rejected only with the netns driver", async () => {
+    const count = async (hostPath: string, driver: 'netns' | 'docker') =>
+      withDriver(await read({ nodes: [{ extraMounts: [{ hostPath, containerPath: '/host' }] }] }), driver)
+        .unsupported.length;
+    for (const path of ['/proc', '/proc/', '/proc/1/ns']) assert.equal(await count(path, 'netns'), 1, path);
+    assert.equal(await count('/proc/cpuinfo', 'netns'), 0);
+    assert.equal(await count('/proc', 'docker'), 0);
   });
 
   test('many port mappings without a listenAddress cause a single combined warning', async () => {
     const extraPortMappings = Array.from({ length: 100 }, (_, index) => ({ containerPort: 30_000 + index }));
-    const notices: string[] = [];
-    withinDriverLimits(await read({ nodes: [{ extraPortMappings }] }), describeDriver('netns'), (notice) =>
-      notices.push(notice),
-    );
+    const { notices } = withDriver(await read({ nodes: [{ extraPortMappings }] }), 'netns');
     assert.match(notices.join('\n'), /^100 ports are published on 127.0.0.1 only: .*$/);
   });
 
-  test("an extra mount of /var/log is ignored with a notice, because it would contain the kubelet's logs", async () => {
+  test("an extra mount of /var/log is rejected, because it would contain the kubelet's logs", async () => {
     const extraMounts = ['/var/log', '/var/log/audit'].map((containerPath) => ({
       hostPath: '/a',
       containerPath,
     }));
-    const notices: string[] = [];
-    withinDriverLimits(await read({ nodes: [{ extraMounts }] }), describeDriver('netns'), (notice) =>
-      notices.push(notice),
-    );
-    assert.match(notices.join('\n'), /^the mount \/var\/log is ignored: .*$/);
+    const { unsupported } = withDriver(await read({ nodes: [{ extraMounts }] }), 'netns');
+    assert.deepEqual(subjects(unsupported), ['the mount /var/log']);
   });
 
-  test("notices about extraPortMappings and extraMounts depend on the lab's driver", async () => {
+  test("which extraPortMappings and extraMounts are rejected depends on the lab's driver", async () => {
     const config = await read({
       nodes: [
         {
@@ -535,21 +541,11 @@ suite('other settings in kind configuration files', () => {
         },
       ],
     });
-    const noticesOf = (driver: 'hollow' | 'netns' | 'docker') => {
-      const notices: string[] = [];
-      withinDriverLimits(config, describeDriver(driver), (notice) =>
-        notices.push(notice.split(':')[0] ?? ''),
-      );
-      return notices;
-    };
-    const published = (port: number) => `port ${port} is published on 127.0.0.1 only`;
-    assert.deepEqual(noticesOf('hollow'), [
-      'port 80 is ignored',
-      'port 53 is ignored',
-      'the mount /b is ignored',
-    ]);
-    assert.deepEqual(noticesOf('netns'), ['port 53/UDP is ignored', published(80)]);
-    assert.deepEqual(noticesOf('docker'), [published(80), published(53)]);
-    assert.match(config.notices.join(), /^propagation of \/b is ignored/);
+    const rejectedBy = (driver: DriverName) => subjects(withDriver(config, driver).unsupported);
+    assert.deepEqual(rejectedBy('hollow'), ['port 80', 'port 53', 'the mount /b']);
+    assert.deepEqual(rejectedBy('netns'), ['port 53/UDP']);
+    assert.deepEqual(rejectedBy('docker'), []);
+    assert.deepEqual(subjects(withDriver(config, 'docker').notices), ['port 80', 'port 53']);
+    assert.deepEqual(subjects(config.unsupported), ['propagation of /b']);
   });
 });

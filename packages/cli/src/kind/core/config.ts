@@ -1,6 +1,7 @@
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { IP_FAMILIES, type LabConfig, type LabNetwork, type NodePort } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
+import { collectNotices } from '../../core/notices.ts';
 import { switchWords } from '../../core/switches.ts';
 import { containerdRegistries } from './containerd-patches.ts';
 import { KIND_PROXY_MODES } from './kubeadm/kube-proxy.ts';
@@ -11,7 +12,7 @@ import { apiMapping, type KindReader, nodeSettingsOf, readKindNode } from './nod
 import { usableGates, usableRuntimeConfig } from './switches.ts';
 
 /**
- * Converts a kind configuration (`kind: Cluster`). Each of its nodes becomes a node of the lab. Unsupported settings produce notices. Pure.
+ * Converts a kind configuration (`kind: Cluster`). Each of its nodes becomes a node of the lab. Pure.
  */
 export function readKindConfig(
   value: unknown,
@@ -19,9 +20,8 @@ export function readKindConfig(
   parseYaml: ParseYaml,
   readFolder: ReadFolder = () => ({}),
 ): LabConfig {
-  const notices = new Set<string>();
-  const tell = (notice: string) => void notices.add(notice);
-  const reader: KindReader = { parseYaml, tell, loopbackPorts: [] };
+  const { tell, found } = collectNotices();
+  const reader: KindReader = { parseYaml, readFolder, tell, loopbackPorts: [] };
   const fields = new Fields(value, file);
   fields.text('kind');
   fields.text('apiVersion');
@@ -55,11 +55,13 @@ export function readKindConfig(
   const { network, skippedPhases, nodeMounts, ...components } = cluster;
   const skipped = [...skippedPhases, ...(registrations[nodes.indexOf(first)]?.skippedPhases ?? [])];
   if (kubeProxyMode === 'none') skipped.push('addon/kube-proxy');
-  for (const phase of skipped) tell(cannotSkip(phase));
+  for (const phase of skipped) tell.reject(`skipping ${phase}`, ONLY_KIND_SKIPS);
   const names = registrations.flatMap((registration) => registration.name ?? []);
   if (new Set(names).size < names.length)
     fields.fail('kubeadmConfigPatches', 'several nodes have the same name');
   const proxyMode = kubeProxyMode === 'none' ? undefined : (proxy.mode ?? kubeProxyMode);
+  const networks = { ...networking.network, ...network };
+  requireIpv4First(networks, tell);
   const urls = [
     ...(registries?.mirrors ?? []),
     ...Object.values(registries?.hostMirrors ?? {}).flat(),
@@ -85,7 +87,7 @@ export function readKindConfig(
     }),
     ...networking,
     ...(api && { apiPort: api.hostPort, apiAddress: networking.apiAddress ?? api.listenAddress }),
-    network: ipv4First({ ...networking.network, ...network }, tell),
+    network: networks,
     proxyMode,
     ipvsScheduler: proxyMode === 'ipvs' ? proxy.ipvsScheduler : undefined,
     ...components,
@@ -98,14 +100,11 @@ export function readKindConfig(
     loopbackPorts:
       networking.apiAddress === undefined ? reader.loopbackPorts : reader.loopbackPorts.filter(toNodes),
     containerUrls: [...new Set(urls.filter(namesContainer))],
-    notices: [...notices],
+    ...found(),
   };
 }
 
-/** Returns the message for an add-on that cannot be skipped. Only clusters created by `kubelab kind` can skip add-ons. */
-export function cannotSkip(phase: string): string {
-  return `${phase} cannot be turned off`;
-}
+export const ONLY_KIND_SKIPS = 'only "kubelab kind create cluster" can leave this add-on out';
 
 /** Reports whether the URL's host is probably a container name, meaning that it has no dot and is not localhost. */
 function namesContainer(url: string): boolean {
@@ -115,7 +114,7 @@ function namesContainer(url: string): boolean {
 function readNetworking(fields: Fields | undefined, tell: KindReader['tell']) {
   const address = fields?.text('apiServerAddress') || undefined;
   const isIpv6 = address?.includes(':') === true;
-  if (isIpv6) tell(`apiServerAddress ${address} is ignored: the API is published on 127.0.0.1`);
+  if (isIpv6) tell.reject(`apiServerAddress ${address}`, 'the API is published only on IPv4 addresses');
   const networking = {
     // Both 0 and -1 mean any free port.
     apiPort: Math.max(0, fields?.number('apiServerPort', -1, 65_535) ?? 0) || undefined,
@@ -134,12 +133,12 @@ function readNetworking(fields: Fields | undefined, tell: KindReader['tell']) {
   return networking;
 }
 
-function ipv4First(network: LabNetwork, tell: KindReader['tell']): LabNetwork {
-  const ordered = (name: 'podSubnet' | 'serviceSubnet') => {
-    const cidrs = splitList(network[name] ?? '');
-    if (cidrs.map(ipFamilyOf).join() !== 'IPv6,IPv4') return network[name];
-    tell(`the order of ${name} is ignored: IPv4 is the primary family of a dual-stack cluster`);
-    return cidrs.toReversed().join(',');
-  };
-  return { ...network, podSubnet: ordered('podSubnet'), serviceSubnet: ordered('serviceSubnet') };
+function requireIpv4First(network: LabNetwork, tell: KindReader['tell']): void {
+  for (const name of ['podSubnet', 'serviceSubnet'] as const)
+    if (
+      splitList(network[name] ?? '')
+        .map(ipFamilyOf)
+        .join() === 'IPv6,IPv4'
+    )
+      tell.reject(`the order of ${name}`, 'IPv4 is the primary family of a dual-stack cluster');
 }

@@ -3,6 +3,7 @@ import { errorMessage, UsageError } from '@kubelab/component-base';
 import type { RegistrySettings } from '@kubelab/lab/plan';
 import { parse as parseToml, TomlError } from 'smol-toml';
 import type { Fields } from '../../core/fields.ts';
+import type { Tell } from '../../core/notices.ts';
 import { isTree } from './kubeadm/documents.ts';
 import type { ParseYaml } from './kubeadm/patches.ts';
 
@@ -28,12 +29,16 @@ const ALWAYS: Readonly<Record<string, readonly string[]>> = {
   'containerd.runtimes.runc.options.SystemdCgroup': ['true', 'false'],
 };
 
+/** Matches the settings that pods cannot observe. */
+const TUNING =
+  /^(sandbox_image|pinned_images\.sandbox|max_concurrent_downloads|(containerd\.)?(snapshotter|discard_unpacked_layers))$/;
+
 const REGISTRY_HOST = /^\w[\w.-]*(:\d+)?$/;
 
 export function containerdRegistries(
   fields: Fields,
   parseYaml: ParseYaml,
-  tell: (notice: string) => void,
+  tell: Tell,
 ): RegistrySettings | undefined {
   const hostMirrors: Record<string, string[]> = {};
   const unverified: string[] = [];
@@ -44,7 +49,7 @@ export function containerdRegistries(
     const path = own.join('.');
     const [, , host = ''] = own;
     const text = String(value);
-    const ignore = (why: string) => tell(`containerdConfigPatches: ${path} is ignored: ${why}`);
+    const name = `containerdConfigPatches: ${path}`;
     if (path === 'version' || keys[0] === 'debug') continue;
     if (isOfCri && Object.hasOwn(ALWAYS, path) && ALWAYS[path]?.includes(text) === true) continue;
     if (isOfCri && path === 'registry.config_path') hostsDir = text || undefined;
@@ -54,8 +59,9 @@ export function containerdRegistries(
     } else if (path === `registry.configs.${host}.tls.insecure_skip_verify` && REGISTRY_HOST.test(host)) {
       if (text === 'true') unverified.push(host);
     } else if (path.startsWith(`registry.configs.${host}.auth.`))
-      ignore('use imagePullSecrets, or mount /var/lib/kubelet/config.json');
-    else ignore('kubelab has no equivalent');
+      tell.reject(name, 'use imagePullSecrets, or mount /var/lib/kubelet/config.json');
+    else if (isOfCri && TUNING.test(path)) tell(`${name} is ignored: kubelab has no equivalent`);
+    else tell.reject(name, 'kubelab has no equivalent');
   }
   // Every runtime supports mirrors of Docker Hub, but only containerd lets one serve the registry API at a path other than `/v2`.
   const { 'docker.io': hub, ...rest } = hostMirrors;

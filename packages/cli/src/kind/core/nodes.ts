@@ -1,7 +1,6 @@
 /** Reads the nodes from a kind configuration file and adds the settings from their kubeadm patches. Pure. */
-import { KUBERNETES_VERSION } from '@kubelab/component-base';
+import { posix } from 'node:path';
 import {
-  isWithin,
   KUBEADM_PKI,
   type LabConfig,
   type NodeMount,
@@ -10,7 +9,8 @@ import {
 } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
 import { CONTROL_PLANE, readMount, readPort } from '../../core/node-settings.ts';
-import { minorOf } from './kubeadm/documents.ts';
+import type { Tell } from '../../core/notices.ts';
+import type { ReadFolder } from './kubeadm/patch-folder.ts';
 import { type ParseYaml, readPatches } from './kubeadm/patches.ts';
 import type { Registration } from './kubeadm/registration.ts';
 import type { PatchedNode } from './kubeadm/translate.ts';
@@ -23,13 +23,14 @@ export interface KindNode extends PatchedNode {
 
 export interface KindReader {
   readonly parseYaml: ParseYaml;
-  readonly tell: (notice: string) => void;
+  readonly readFolder: ReadFolder;
+  readonly tell: Tell;
   /** Collects the ports without a `listenAddress`. */
   readonly loopbackPorts: NodePort[];
 }
 
 /** CA certificates that kubeadm reuses if they exist, instead of generating them. */
-const AUTHORITIES = ['ca.crt', 'front-proxy-ca.crt'].map((name) => `${KUBEADM_PKI}/${name}`);
+const AUTHORITY = /^(front-proxy-)?ca\.crt$/;
 
 /**
  * Maps each path that kubelab's nodes do not use to the reason why. Configuration files for kind mount these paths into nodes to persist
@@ -42,7 +43,7 @@ const UNUSED_PATHS: Readonly<Record<string, string>> = {
   '/etc/containerd/config.toml': 'kubelab generates the configuration of containerd',
 };
 
-export const OUTSIDE_NODES = 'does not reach the control plane, which runs outside the nodes';
+export const OUTSIDE_NODES = 'it does not reach the control plane, which runs outside the nodes';
 
 const API_PORT = 6443;
 /** The ports of the API server, etcd, the controller manager and the scheduler. */
@@ -59,15 +60,16 @@ export function readKindNode(value: unknown, path: string, reader: KindReader): 
     patches: readPatches(fields, reader.parseYaml),
   };
   fields.end();
-  const isSameVersion =
-    /(^|\/)kindest\/node:/.test(node.image ?? '') &&
-    minorOf(node.image) === Number(KUBERNETES_VERSION.split('.')[1]);
-  if (node.image !== undefined && !isSameVersion)
-    reader.tell('image is ignored: nodes always run the Kubernetes version of this kubelab');
+  if (node.image !== undefined) reader.tell.version(`the image ${node.image}`, versionOfImage(node.image));
   return node;
 }
 
-function readKindMount(value: unknown, path: string, { tell }: KindReader): NodeMount {
+/** Returns the Kubernetes version of one of kind's own images. Any other image may differ in more than that. */
+export function versionOfImage(image: string): string | undefined {
+  return /(?:^|\/)kindest\/node:([^@]+)/.exec(image)?.[1];
+}
+
+function readKindMount(value: unknown, path: string, { tell, readFolder }: KindReader): NodeMount {
   const fields = new Fields(value, path);
   const propagation = fields.choice('propagation', ['None', 'HostToContainer', 'Bidirectional']) ?? 'None';
   // Ignore `selinuxRelabel`: nodes run without SELinux labels, so they can read a mount that was not relabelled.
@@ -78,13 +80,19 @@ function readKindMount(value: unknown, path: string, { tell }: KindReader): Node
   if (isEmpty)
     tell(`the mount ${containerPath} has no hostPath, so it mounts the working directory, as in kind`);
   const unused = UNUSED_PATHS[containerPath.replace(/\/$/, '')];
-  if (unused !== undefined) tell(`the mount ${containerPath} has no effect on the cluster: ${unused}`);
+  if (unused !== undefined) tell.reject(`the mount ${containerPath}`, unused);
   if (propagation !== 'None')
-    tell(
-      `propagation of ${containerPath} is ignored: later mounts under this path are not shared with the host`,
+    tell.reject(
+      `propagation of ${containerPath}`,
+      'later mounts under this path are not shared with the host',
     );
-  if (isWithin(containerPath, KUBEADM_PKI) && AUTHORITIES.some((file) => isWithin(file, containerPath)))
-    tell(`the cluster generates its own CAs, and does not take them from ${containerPath}`);
+
+  const target = posix.resolve('/', containerPath);
+  const hasAuthority =
+    target === KUBEADM_PKI
+      ? Object.keys(readFolder(mount.hostPath, AUTHORITY)).length > 0
+      : AUTHORITY.test(posix.relative(KUBEADM_PKI, target));
+  if (hasAuthority) tell.reject(`the CA in ${containerPath}`, 'the cluster generates its own CAs');
   return mount;
 }
 
@@ -93,7 +101,7 @@ function readKindPort(value: unknown, path: string, { tell, loopbackPorts }: Kin
   const fields = new Fields(value, path);
   const name = `port ${fields.text('containerPort')}`;
   if (fields.text('protocol')?.toUpperCase() === 'SCTP') {
-    tell(`${name} is ignored: SCTP ports cannot be published`);
+    tell.reject(name, 'SCTP ports cannot be published');
     return [];
   }
   const port = readPort(value, path);
@@ -135,7 +143,7 @@ export function nodeSettingsOf(
   const { name, args } = registration;
   const isControlPlane = role === 'control-plane';
   for (const { containerPort } of isControlPlane ? (ports ?? []) : [])
-    if (CONTROL_PLANE_PORTS.has(containerPort)) tell(`port ${containerPort} ${OUTSIDE_NODES}`);
+    if (CONTROL_PLANE_PORTS.has(containerPort)) tell.reject(`port ${containerPort}`, OUTSIDE_NODES);
   const taints = (registration.taints ?? (isControlPlane ? [`${CONTROL_PLANE}:NoSchedule`] : [])).filter(
     (taint) => !isAlone || taint.split(/[=:]/)[0] !== CONTROL_PLANE,
   );

@@ -148,16 +148,15 @@ suite('translating a kind cluster configuration into a lab', () => {
     assert.deepEqual(capacity('systemReserved: {cpu: 3}, kubeReserved: {cpu: 1500m}'), ['9', undefined]);
   });
 
-  test('each unsupported setting gets one warning', () => {
-    const { notices } = labOf(
+  test('each image and each ignored setting is reported once', () => {
+    const { notices, otherVersions } = labOf(
       'nodes: [{image: a}, {role: worker, image: a}]',
       { name: 'a'.repeat(50), image: 'kindest/node:v1.29.0' },
       { KIND_EXPERIMENTAL_PROVIDER: 'nerdctl' },
     );
-    assert.match(
-      notices.join('\n'),
-      /^image is ignored.*\n.*too long.*\n--image kindest\/node:v1.29.0 is ignored.*\nKIND_EXPERIMENTAL_PROVIDER=nerdctl is ignored.*$/,
-    );
+    assert.deepEqual(otherVersions, ['the image a', 'the image kindest/node:v1.29.0']);
+    assert.match(notices.join('\n'), /^.*too long.*\nKIND_EXPERIMENTAL_PROVIDER=nerdctl is ignored.*$/);
+    assert.deepEqual(labOf('{}', { image: 'docker.io/kindest/node:v1.36.0@sha256:00' }).otherVersions, []);
   });
 
   test('environment variables select the driver', () => {

@@ -18,11 +18,11 @@ const GLOBAL_FLAGS = {
 const progress = text('use json to print the progress as CloudEvents', 'o');
 
 const START_FLAGS = {
-  addons: list('add-ons to enable; those that are not built in cause a warning'),
+  addons: list('built-in add-ons to enable'),
   'apiserver-ips': list("more addresses for the API server's certificate"),
   'apiserver-name': text("another name for the API server's certificate"),
   'apiserver-names': list("more names for the API server's certificate"),
-  cni: text("false to install a plugin yourself; any other value selects kubelab's network"),
+  cni: text("false to install a plugin yourself; auto, bridge and kindnet select kubelab's network"),
   'container-runtime': text('docker, containerd or cri-o', 'c'),
   cpus: text('the CPU capacity of each node'),
   'dns-domain': text("the cluster's DNS domain"),
@@ -34,7 +34,7 @@ const START_FLAGS = {
   ha: toggle('run three etcd members and API servers, and at least three nodes'),
   'insecure-registry': list('registries without a trusted certificate'),
   'keep-context': toggle('add the context to your kubeconfig without selecting it'),
-  'kubernetes-version': text('ignored with a warning, because kubelab has one Kubernetes version'),
+  'kubernetes-version': text("for another version than kubelab's, set KUBELAB_ANY_VERSION=1"),
   'listen-address': text('the default address for --ports (default 127.0.0.1)'),
   memory: text('the memory capacity of each node, such as 4096 or 4g', 'm'),
   'mount-string': text('a folder to mount into the nodes, as HOST_PATH:NODE_PATH'),

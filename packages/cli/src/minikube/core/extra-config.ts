@@ -1,9 +1,10 @@
 /** Translates `minikube start --extra-config` with the rules for kind's `extraArgs`. Pure. */
 import { UsageError } from '@kubelab/component-base';
 import { type Part, PARTS } from '@kubelab/lab/plan';
+import type { Tell } from '../../core/notices.ts';
 import { componentFlag } from '../../kind/core/kubeadm/component-flags.ts';
 import { addKubeletArg } from '../../kind/core/kubeadm/kubelet.ts';
-import { NO_EQUIVALENT, Setting, type Tell } from '../../kind/core/kubeadm/settings.ts';
+import { NO_EQUIVALENT, Setting } from '../../kind/core/kubeadm/settings.ts';
 
 const COMPONENTS = [...PARTS, 'kubelet', 'kubeadm', 'kube-proxy'];
 

@@ -24,7 +24,7 @@ export const REJECTED_COMMANDS: Tool['rejected'] = {
 
 const NO_DOWNLOADS = "kubelab downloads none of minikube's files";
 const BIND_MOUNT = 'the folder is a bind mount, which needs no file server';
-const OWNERS = 'the files keep the owners and modes that they have on the host';
+const OWNERS = 'omit the flag, because the files keep the owners and modes that they have on the host';
 const KEEPS_FAILED = ignored(
   'delete-on-failure',
   'a cluster that fails to start is kept, so that you can read its logs',
@@ -65,19 +65,20 @@ export const DECISIONS: Tool['decisions'] = {
     ),
     ignored('ssh-ip-address= ssh-key= ssh-port= ssh-user=', 'the nodes run on this machine'),
     ignored('disk-size=', "the nodes use the free space of the host's disk"),
-    ignored(
-      'network= static-ip= subnet=',
-      'kubelab chooses the network. Use the address that "minikube ip" prints',
+    rejected('network= static-ip= subnet=', 'omit the flag, and use the address that "minikube ip" prints'),
+    rejected(
+      'apiserver-port=8443',
+      'omit the flag. kubelab chooses the port, and writes it to your kubeconfig',
     ),
-    ignored('apiserver-port=', 'kubelab chooses the port, and writes it to your kubeconfig'),
-    ignored('cert-expiration=', 'kubelab chooses how long certificates are valid'),
-    ignored('cri-socket= force-systemd docker-opt=', 'kubelab configures the container runtime'),
-    ignored('docker-env=', "the nodes take their proxy settings from the host's environment"),
-    ignored('mount-uid=docker mount-gid=docker mount-options=', OWNERS),
-    ignored(
-      'install-addons=true',
-      'the built-in add-ons are on. Turn one off with "minikube addons disable"',
+    rejected(
+      'cert-expiration=26280h|26280h0m0s',
+      'omit the flag, because kubelab chooses how long certificates are valid',
     ),
+    ignored('force-systemd', 'both cgroup drivers enforce the same limits'),
+    rejected('cri-socket= docker-opt=', 'omit the flag, because kubelab configures the container runtime'),
+    rejected('docker-env=', "omit the flag. The nodes take their proxy settings from the host's environment"),
+    rejected('mount-uid=docker mount-gid=docker mount-options=', OWNERS),
+    rejected('install-addons=true', 'omit the flag, and turn add-ons off with "minikube addons disable"'),
     ignored('disable-metrics', 'to turn off the metrics API, run "minikube addons disable metrics-server"'),
     ignored('auto-pause-interval= disable-optimizations trace=', 'kubelab has no such feature'),
     KEEPS_FAILED,
@@ -103,12 +104,14 @@ export const DECISIONS: Tool['decisions'] = {
   service: [accepted('interval=', 'the command checks several times a second')],
   tunnel: [
     accepted('c/cleanup=true', 'the next tunnel always cleans up after one that was killed'),
-    ignored(
-      'bind-address=127.0.0.1|localhost',
+    rejected(
+      'bind-address=|127.0.0.1|localhost',
       'ports are published only on localhost. For other machines, use "kubectl port-forward --address"',
     ),
   ],
-  dashboard: [ignored('port=0', 'the dashboard has a port of its own, which this command prints')],
+  dashboard: [
+    rejected('port=0', 'omit the flag. The dashboard has a port of its own, which this command prints'),
+  ],
   'addons list': [ignored('d/docs', 'all add-ons are described in docs/addons.md')],
   'addons enable': [
     accepted('force refresh', 'a built-in add-on has no checks to skip or credentials to refresh'),
@@ -117,7 +120,7 @@ export const DECISIONS: Tool['decisions'] = {
   ssh: [NO_SSH],
   mount: [
     accepted('9p-version= ip= msize= port= type=', BIND_MOUNT),
-    ignored('uid=docker gid=docker options=', OWNERS),
+    rejected('uid=docker gid=docker options=', OWNERS),
   ],
   logs: [
     rejected('problems', 'use "kubelab why -A" with the --name that "minikube profile list" shows as LAB'),

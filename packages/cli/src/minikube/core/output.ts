@@ -98,6 +98,7 @@ export function isJson(output: string | undefined): boolean {
 const OWN_NAMES: readonly (readonly [RegExp, string])[] = [
   [/--cni none("?)( \(disableDefaultCNI\))?/g, '--cni=false$1'],
   [/--runtime\b(?!-)/g, '--container-runtime'],
+  [/another --name\b/g, 'another --profile'],
   [/--node-cpu\b/g, '--cpus'],
   [/--node-memory\b/g, '--memory'],
   [/--wait\b(?!-)/g, '--wait-timeout'],

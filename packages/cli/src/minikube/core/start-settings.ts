@@ -1,7 +1,8 @@
 /** Turns the flags of `minikube start` into the settings of a lab. Pure. */
-import { KUBERNETES_VERSION, UsageError } from '@kubelab/component-base';
+import { UsageError } from '@kubelab/component-base';
 import { DRIVER_NAMES, type LabConfig, type NodeMount, type NodePort } from '@kubelab/lab/plan';
 import { readPort } from '../../core/node-settings.ts';
+import { collectNotices, requireSupported, type Tell } from '../../core/notices.ts';
 import { extraNames } from '../../kind/core/kubeadm/cluster.ts';
 import { BUILT_IN, missingAddon, SWITCHES } from './addons.ts';
 import type { FlagsOf } from './commands.ts';
@@ -10,30 +11,28 @@ import { extraConfig } from './extra-config.ts';
 const OTHER_DRIVERS =
   /^(virtualbox|kvm2?|qemu2?|hyperkit|hyperv|vfkit|krunkit|vmware(fusion)?|parallels|xhyve|podman|none)$/;
 
-/** Returns the flags of `up` and the configuration without its nodes. `config.notices` has the warnings. */
+/** Returns the flags of `up` and the configuration without its nodes. Throws for unsupported flags. */
 export function startSettings(flags: FlagsOf<'start'>) {
-  const notices: string[] = [];
+  const { tell, found } = collectNotices();
   const version = flags['kubernetes-version'];
-  if (version && !/^(stable|latest)$/.test(version) && minorOf(version) !== minorOf(KUBERNETES_VERSION))
-    notices.push(
-      `--kubernetes-version ${version} is ignored: the cluster runs Kubernetes ${KUBERNETES_VERSION}`,
-    );
-  for (const name of flags.addons ?? []) {
-    const { message, hint } = missingAddon(name);
-    if (!BUILT_IN.has(name)) notices.push(`${message}: ${hint}`);
-  }
+  if (version) tell.version(`--kubernetes-version ${version}`, version);
+  for (const name of flags.addons ?? [])
+    if (!BUILT_IN.has(name)) tell.reject(`the add-on "${name}"`, missingAddon(name).hint ?? '');
   if (flags.mount === true && !flags['mount-string'])
-    notices.push('--mount is ignored without a folder: add --mount-string HOST_PATH:NODE_PATH');
-  if (!/^(127\.0\.0\.1)?$/.test(flags['listen-address'] ?? ''))
-    notices.push('--listen-address applies only to --ports: the API server stays on 127.0.0.1');
+    tell.reject('--mount without a folder', 'add --mount-string HOST_PATH:NODE_PATH');
+  if (!/^(127\.0\.0\.1)?$/.test(flags['listen-address'] ?? '')) {
+    const why = 'the API server stays on 127.0.0.1';
+    if (flags.ports?.length) tell(`--listen-address applies only to --ports: ${why}`);
+    else tell.reject('--listen-address without --ports', why);
+  }
 
-  const { args, podSubnet } = extraConfig(flags['extra-config'] ?? [], (notice) => notices.push(notice));
+  const { args, podSubnet } = extraConfig(flags['extra-config'] ?? [], tell);
   const runtime = flags['container-runtime'];
   const settings = {
     ...args,
-    driver: driverOf(flags['vm-driver'] || flags.driver, notices),
+    driver: driverOf(flags['vm-driver'] || flags.driver, tell),
     runtime: runtime === 'cri-o' ? 'crio' : runtime === 'auto' ? undefined : runtime || undefined,
-    cni: cniOf(flags.cni, notices),
+    cni: cniOf(flags.cni, tell),
     addons: (flags.addons ?? []).flatMap((name) => SWITCHES.get(name) ?? []),
     nodes: flags.nodes,
     ...(flags.ha === true && { etcd: 3, apiservers: 3, nodes: Math.max(3, flags.nodes ?? 0) }),
@@ -61,12 +60,12 @@ export function startSettings(flags: FlagsOf<'start'>) {
     ...(certSans.length > 0 && { certSans }),
     ...((insecure ?? mirrors) && { registries: { insecure, mirrors } }),
     ...(Object.keys(network).length > 0 && { network }),
-    notices,
+    ...found(),
   };
+  requireSupported(config);
   return { settings, config };
 }
 
-const minorOf = (version: string) => /\d+\.\d+/.exec(version)?.[0];
 const isUnlimited = (size: string | undefined) => !size || size === 'max' || size === 'no-limit';
 
 /** minikube's units are binary, and a plain number is in MiB. */
@@ -77,7 +76,7 @@ function memoryOf(size: string): string {
   return `${number}${unit?.toUpperCase() ?? 'M'}i`;
 }
 
-function driverOf(name: string | undefined, notices: string[]): string | undefined {
+function driverOf(name: string | undefined, tell: Tell): string | undefined {
   if (!name || DRIVER_NAMES.some((each) => each === name)) return name || undefined;
   if (name === 'ssh')
     throw new UsageError(
@@ -86,21 +85,18 @@ function driverOf(name: string | undefined, notices: string[]): string | undefin
     );
   if (!OTHER_DRIVERS.test(name))
     throw new UsageError(`unknown driver "${name}"`, 'use docker, netns or hollow');
-  notices.push(`the driver ${name} is ignored: the cluster runs in containers or Linux namespaces`);
+  tell(`the driver ${name} is ignored: the cluster runs in containers or Linux namespaces`);
   return undefined;
 }
 
-function cniOf(name: string | undefined, notices: string[]): string | undefined {
+function cniOf(name: string | undefined, tell: Tell): string | undefined {
   if (name === 'false') return 'none';
   if (!name || /^(auto|true|bridge|kindnet)$/.test(name)) return undefined;
 
-  const instead = 'use --cni=false, and apply its manifests with kubectl';
-  if (!/^(calico|cilium|flannel)$/.test(name))
-    throw new UsageError(`cannot install the CNI plugin "${name}"`, instead);
-  notices.push(
-    `${name} is not installed, but kubelab's network enforces NetworkPolicies. To run ${name} itself, ${instead}`,
+  return tell.reject(
+    `the CNI plugin "${name}"`,
+    "kubelab's own network enforces NetworkPolicies. To run another plugin, use --cni=false, and apply its manifests",
   );
-  return undefined;
 }
 
 /** Reads `HOST_PATH:NODE_PATH`. The host's path may be relative. */

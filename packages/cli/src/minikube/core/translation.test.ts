@@ -37,7 +37,7 @@ test('what is not supported fails, and names an alternative', () => {
     ['start --dns-domain A_b', /cluster\.local/],
     ['start --memory lots', /4096 or 4g/],
     ['start --driver dokcer', /docker, netns or hollow/],
-    ['start --cni ./plugin.yaml', /--cni=false/],
+    ['start --cni ./plugin.yaml', /leave the setting out/],
     ['start --extra-config kubelet.authentication-token-webhook=false', /without this restriction/],
     ['start --extra-config proxy.mode=ipvs', /COMPONENT\.FLAG/],
     ['start --extra-config apiserver.audit-policy-file=/etc/policy.yaml', /--like kubeadm/],
@@ -93,11 +93,15 @@ test("start's flags become the settings of a lab", () => {
   for (const port of ['1-5:1-5', '70000:80']) assert.throws(() => portOf(port), new RegExp(port));
 });
 
-test('each flag without an effect causes one warning', () => {
+test('a flag that cannot matter causes one warning, and another version is left for the user to accept', () => {
+  for (const flag of ['--driver=virtualbox', '--disk-size=30g']) assert.equal(warnings(flag).length, 1, flag);
+  assert.deepEqual(start('--kubernetes-version=v1.23.1').config.otherVersions, [
+    '--kubernetes-version v1.23.1',
+  ]);
+});
+
+test('a flag that could matter, and that a lab cannot apply, is rejected', () => {
   for (const flag of [
-    '--driver=virtualbox',
-    '--disk-size=30g',
-    '--kubernetes-version=v1.23.1',
     '--cni=calico',
     '--addons=istio',
     '--mount',
@@ -106,11 +110,7 @@ test('each flag without an effect causes one warning', () => {
     '--extra-config=kubelet.housekeeping-interval=5m',
     '--extra-config=kubeadm.node-name=a',
   ])
-    assert.equal(warnings(flag).length, 1, flag);
-  assert.match(
-    warnings('--extra-config=scheduler.port=0').join(),
-    /^--extra-config scheduler\.port is ignored/,
-  );
+    assert.throws(() => start(flag), /is not supported/, flag);
 });
 
 test('a flag that asks for what a lab does anyway causes no warning', () => {

@@ -3,12 +3,14 @@ import { UsageError } from '@kubelab/component-base';
 import {
   ADDON_NAMES,
   type AddonSwitches,
-  describeLab,
+  describeDriver,
   hasAddon,
   type LabConfig,
   type LabPlan,
+  type LabRequest,
 } from '@kubelab/lab/plan';
 import { booleanOf } from '../../core/fields.ts';
+import type { Tell } from '../../core/notices.ts';
 
 /** Reads words such as `ingress=false`. A name without a value turns the add-on on. */
 export function readAddons(words: readonly string[]): AddonSwitches {
@@ -45,20 +47,17 @@ export function chooseAddons(
   return Object.keys(addons).length === 0 ? undefined : addons;
 }
 
-/** Returns a notice for each add-on that the user has turned on, but that the lab cannot run. */
-export function unavailableAddons(
+/** Reports the add-ons that the user has turned on, but that the lab cannot run. */
+export function checkAddons(
   words: readonly string[] | undefined,
   config: LabConfig,
-  plan: LabPlan,
-): string[] {
+  { driver, parts }: Pick<LabRequest, 'driver' | 'parts'>,
+  tell: Tell,
+): void {
   const given = givenAddons(words, config);
-  const { hasPodNetwork, canServeMetricsApi } = describeLab(plan);
-  return [
-    (given.ingress === true || given['gateway-api'] === true) &&
-      !hasPodNetwork &&
-      'the nodes of this lab cannot serve Ingresses or Gateways',
-    given.metrics === true &&
-      !canServeMetricsApi &&
-      "upstream's API server does not have the add-on metrics: install metrics-server",
-  ].filter((notice) => notice !== false);
+  // Their objects are still created, and hollow pods have nothing to serve.
+  if ((given.ingress === true || given['gateway-api'] === true) && !describeDriver(driver).hasPodNetwork)
+    tell('the nodes of this lab cannot serve Ingresses or Gateways');
+  if (given.metrics === true && parts?.upstream?.apiserver !== undefined)
+    tell.reject('the add-on metrics', "upstream's API server does not have it, so install metrics-server");
 }

@@ -2,6 +2,7 @@ import { UsageError } from '@kubelab/component-base';
 import { type LabConfig, type NodeMount, type NodeSettings, SETTINGS } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
 import { CONTROL_PLANE, quantity, readMount, readPort } from '../../core/node-settings.ts';
+import { collectNotices, type Tell } from '../../core/notices.ts';
 import { k3sClusterSettings, k3sNodeSettings } from './k3s-args.ts';
 
 /**
@@ -17,12 +18,16 @@ interface K3dNode {
   readonly index: number;
 }
 
-/** Converts a k3d configuration (`kind: Simple`). As in k3d, servers also run ordinary pods. Unsupported settings produce notices. Pure. */
+/** Converts a k3d configuration (`kind: Simple`). As in k3d, servers also run ordinary pods. Pure. */
 export function readK3dConfig(value: unknown, file: string): LabConfig {
-  const notices: string[] = [];
-  const tell = (notice: string) => void notices.push(notice);
+  const { tell, found } = collectNotices();
+  const given = (fields: Fields | undefined, names: readonly string[]) =>
+    names.filter((name) => !/^(null|""|false|\[\]|\{\})$/.test(JSON.stringify(fields?.raw(name) ?? null)));
   const ignore = (fields: Fields | undefined, names: readonly string[], why: string) => {
-    for (const name of names) if (fields?.raw(name) !== undefined) notices.push(`${name} is ignored: ${why}`);
+    for (const name of given(fields, names)) tell(`${name} is ignored: ${why}`);
+  };
+  const reject = (fields: Fields | undefined, names: readonly string[], why: string) => {
+    for (const name of given(fields, names)) tell.reject(name, why);
   };
   const fields = new Fields(value, file);
   fields.text('kind');
@@ -57,17 +62,19 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
         );
       const nodes = places.filter((node) => filters.some((filter) => matches(filter, node)));
       const isBalanced = list === 'ports' && filters.includes('loadbalancer');
-      if (nodes.length === 0 && !isBalanced)
-        notices.push(`${text} is ignored: ${filters.join(', ')} matches no node`);
+      if (nodes.length === 0 && !isBalanced) tell.reject(text, `${filters.join(', ')} matches no node`);
       return { nodes: nodes.length === 0 && isBalanced ? places : nodes, value: read(text, path) };
     }) ?? [];
 
-  const mounts = filtered(fields, 'volumes', 'volume', (text, path) => readVolume(text, path, tell));
   const ports = filtered(fields, 'ports', 'port', readPublished);
   const options = fields.fields('options');
   const k3s = options?.fields('k3s');
   const labels = filtered(k3s, 'nodeLabels', 'label', (text) => text.split('=', 2) as [string, string?]);
   const args = filtered(k3s, 'extraArgs', 'arg', (text) => text);
+  const argsText = args.map((arg) => arg.value).join(' ');
+  const mounts = filtered(fields, 'volumes', 'volume', (text, path) =>
+    readVolume(text, path, argsText, tell),
+  );
   const runtime = options?.fields('runtime');
   const memory = { server: readMemory(runtime, 'serversMemory'), agent: readMemory(runtime, 'agentsMemory') };
   const forNode = <T>(node: K3dNode | undefined, entries: readonly { nodes: K3dNode[]; value: T }[]) =>
@@ -101,17 +108,19 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
   const apiAddress = api?.text('hostIP');
   ignore(api, ['host'], 'the kubeconfig always uses an IP address');
   api?.end();
-  ignore(fields, ['image'], 'nodes always run the Kubernetes version of this kubelab');
-  ignore(fields, ['network', 'subnet'], 'kubelab picks a free network');
+  const image = fields.text('image');
+  if (image) tell.version(`the image ${image}`, /(?:^|\/)rancher\/k3s:([^@]+)/.exec(image)?.[1]);
+  reject(fields, ['network', 'subnet'], 'kubelab picks a free network');
   ignore(fields, ['token'], 'use "kubelab token create" to create a token');
-  ignore(fields, ['env', 'files', 'hostAliases'], 'kubelab has no equivalent');
-  ignore(
+  reject(fields, ['env', 'files', 'hostAliases'], 'kubelab has no equivalent');
+  reject(
     fields,
     ['registries'],
     'each lab has its own registry; configure others with "registries" in a kubelab configuration file',
   );
   ignore(options, ['k3d'], 'it only applies to k3d');
-  ignore(runtime, ['gpuRequest', 'hostPidMode', 'labels', 'ulimits'], 'kubelab has no equivalent');
+  ignore(runtime, ['labels'], "they only apply to k3d's containers");
+  reject(runtime, ['gpuRequest', 'hostPidMode', 'ulimits'], 'kubelab has no equivalent');
   ignore(options, ['kubeconfig'], 'use "--merge-kubeconfig" to add the lab to ~/.kube/config');
   k3s?.end();
   options?.end();
@@ -125,7 +134,7 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
     apiPort: Number.isInteger(apiPort) && apiPort > 0 ? apiPort : undefined,
     apiAddress,
     ...cluster,
-    notices: [...new Set(notices)],
+    ...found(),
   };
 }
 
@@ -162,11 +171,11 @@ function readMemory(runtime: Fields | undefined, key: string): string | undefine
 }
 
 /** Parses `/host/path:/path/on/node:ro`. As in Docker, a plain name stands for a volume, which the lab's folder holds. */
-function readVolume(text: string, path: string, tell: (notice: string) => void): NodeMount[] {
+function readVolume(text: string, path: string, args: string, tell: Tell): NodeMount[] {
   const [hostPath = '', containerPath, modes = ''] = text.split(':');
   const target = containerPath ?? hostPath;
-  if (/^(\/(var\/lib|etc)\/rancher\/k3s\b|k3s-)/.test(target))
-    tell(`the mount ${target} has no effect on the cluster: kubelab does not use k3s`);
+  if (/^(\/(var\/lib|etc)\/rancher\/k3s\b|k3s-)/.test(target) && !args.includes(target))
+    tell.reject(`the mount ${target}`, 'only k3s would read it, and kubelab does not use k3s');
   // Names such as `k3s-manifests` are k3d's abbreviations for k3s's folders.
   if (target.startsWith('k3s-')) return [];
   const mount = readMount({ hostPath, containerPath, readOnly: modes.split(',').includes('ro') }, path);

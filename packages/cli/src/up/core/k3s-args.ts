@@ -2,6 +2,7 @@
 import { UsageError } from '@kubelab/component-base';
 import { parseNetwork, splitList } from '@kubelab/component-base/ip';
 import {
+  type AddonName,
   isWithin,
   KUBEADM_PKI,
   type NodeMount,
@@ -11,10 +12,11 @@ import {
 } from '@kubelab/lab/plan';
 import { mergeKubeletArgs, splitKubeletArg, usableKubeletArgs } from '../../core/kubelet-args.ts';
 import { TAINT } from '../../core/node-settings.ts';
+import type { Tell } from '../../core/notices.ts';
 import { extraNames } from '../../kind/core/kubeadm/cluster.ts';
 import { componentFlag } from '../../kind/core/kubeadm/component-flags.ts';
 import { proxySettingsBy } from '../../kind/core/kubeadm/kube-proxy.ts';
-import { NO_EQUIVALENT, Setting, type Tell } from '../../kind/core/kubeadm/settings.ts';
+import { NO_EQUIVALENT, Setting } from '../../kind/core/kubeadm/settings.ts';
 import { type ComponentFlag, mountComponentFiles } from '../../kind/core/kubeadm/volumes.ts';
 
 /** The arguments that pass a flag on to a component. */
@@ -44,6 +46,17 @@ const TRANSLATED = new Set([
   'cluster-cidr',
   'service-cidr',
   'cluster-domain',
+  'disable',
+]);
+/** Matches the arguments that concern only how k3s itself runs. */
+const IRRELEVANT =
+  /^(debug|v|snapshotter|write-kubeconfig-mode|cluster-init|disable-(helm|cloud)-controller)$/;
+/** The lab's add-on for each component that k3s can disable. */
+const ADDONS = new Map<string, AddonName>([
+  ['traefik', 'ingress'],
+  ['servicelb', 'load-balancer'],
+  ['metrics-server', 'metrics'],
+  ['local-storage', 'storage'],
 ]);
 /** The components of k3s run directly on the node, so they see all of its files. */
 const WHOLE_NODE: NodeMount = { hostPath: '/', containerPath: '/', readOnly: false };
@@ -70,6 +83,11 @@ class PassedFlag extends Setting {
     return this.#name;
   }
 
+  override reject(why: string): undefined {
+    const isOfK3s = OWN_PATHS.some((own) => isWithin(this.text, own));
+    return isOfK3s ? this.ignore(why) : super.reject(why);
+  }
+
   override fail(why: string, hint?: string): never {
     return super.fail(why, hint?.includes('extraMounts') ? 'add it to the volumes of server:0' : hint);
   }
@@ -93,7 +111,7 @@ function proxyOf(args: readonly string[], tell: Tell) {
 export function k3sNodeSettings(args: readonly string[], tell: Tell): NodeSettings {
   const kubeletExtraArgs = usableKubeletArgs(
     mergeKubeletArgs(valuesOf(args, 'kubelet-arg').map(splitKubeletArg)),
-    (notice) => tell(`--kubelet-arg=${notice}`),
+    tell,
   );
   const kubeProxyArgs = proxyOf(args, tell).args;
   const taints = valuesOf(args, 'node-taint').flatMap(splitList);
@@ -138,9 +156,21 @@ function withoutOwnFiles(flags: readonly ComponentFlag[], mounts: readonly NodeM
 /** Translates the arguments that concern the cluster. `mounts` are those of the first server. */
 export function k3sClusterSettings(args: readonly string[], mounts: readonly NodeMount[], tell: Tell) {
   const isWithoutCni = (arg: string) => split(arg).join('=') === 'flannel-backend=none';
-  for (const arg of args)
-    if (!TRANSLATED.has(split(arg)[0]) && !isWithoutCni(arg))
-      tell(`${arg} is ignored: kubelab does not use k3s`);
+  const hasNoCni = args.some(isWithoutCni);
+  for (const arg of args) {
+    const [name] = split(arg);
+    if (TRANSLATED.has(name) || isWithoutCni(arg) || (hasNoCni && name === 'disable-network-policy'))
+      continue;
+    if (IRRELEVANT.test(name)) tell(`${arg} is ignored: kubelab does not use k3s`);
+    else tell.reject(arg, 'kubelab does not use k3s');
+  }
+
+  const addons = valuesOf(args, 'disable')
+    .flatMap(splitList)
+    .flatMap((name) => {
+      const addon = ADDONS.get(name) ?? tell.reject(`--disable=${name}`, 'it cannot be turned off');
+      return addon === undefined ? [] : [[addon, false] as const];
+    });
   const range = valuesOf(args, 'service-node-port-range').slice(-1);
   const all = [...range.map((ports) => `--kube-apiserver-arg=service-node-port-range=${ports}`), ...args];
   const parts = PARTS.map((part) => ({
@@ -175,7 +205,8 @@ export function k3sClusterSettings(args: readonly string[], mounts: readonly Nod
     ...mountComponentFiles(parts, mounts),
     ...(Object.values(network).some(Boolean) && { network }),
     ...(certSans.length > 0 && { certSans }),
-    ...(args.some(isWithoutCni) && { cni: 'none' as const }),
+    ...(addons.length > 0 && { addons: Object.fromEntries(addons) }),
+    ...(hasNoCni && { cni: 'none' as const }),
     ...(mode !== undefined && { proxyMode: mode }),
     ...(mode === 'ipvs' && { ipvsScheduler }),
   };

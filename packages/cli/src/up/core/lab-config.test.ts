@@ -93,7 +93,7 @@ suite("kind's configuration files", () => {
             kubeletExtraArgs:
               node-labels: "ingress-ready=true"
               max-pods: 20
-              pod-max-pids: 100
+              no-such: 100
         extraPortMappings:
         - {containerPort: 80, hostPort: 8080, protocol: TCP}
       - role: worker
@@ -112,16 +112,16 @@ suite("kind's configuration files", () => {
     assert.equal(second?.mounts?.[0]?.containerPath, '/work');
     assert.equal(config.network?.podSubnet, '10.10.0.0/16');
     assert.deepEqual(first?.kubeletExtraArgs, { 'max-pods': '20' });
-    assert.deepEqual(config.notices, [
-      'image is ignored: nodes always run the Kubernetes version of this kubelab',
-      'kubeadmConfigPatches: nodeRegistration.kubeletExtraArgs.pod-max-pids of InitConfiguration is ignored: ' +
-        "kubelab's kubelet does not have this flag",
-    ]);
+    assert.deepEqual(config.otherVersions, ['the image kindest/node:v1.31.0']);
+    assert.match(
+      String(config.unsupported),
+      /^kubeadmConfigPatches: \S+no-such of InitConfiguration is not supported/,
+    );
     assert.deepEqual(config.loopbackPorts, first?.ports);
   });
 
   test('ports are parsed as in kind, and ignored patch fields are reported', () => {
-    const { nodes, notices, pathsFrom } = read(`
+    const { nodes, notices, unsupported, pathsFrom } = read(`
       kind: Cluster
       nodes:
       - kubeadmConfigPatches: ['{kind: ClusterConfiguration, apiServer: {timeoutForControlPlane: 9m}}']
@@ -132,8 +132,8 @@ suite("kind's configuration files", () => {
     assert.deepEqual(nodes?.[0]?.ports, [
       { containerPort: 53, hostPort: 0, listenAddress: '0.0.0.0', protocol: 'UDP' },
     ]);
+    assert.deepEqual(unsupported, ['port 99 is not supported: SCTP ports cannot be published']);
     assert.deepEqual(notices, [
-      'port 99 is ignored: SCTP ports cannot be published',
       'kubeadmConfigPatches: apiServer.timeoutForControlPlane of ClusterConfiguration is ignored: kubelab has no equivalent',
     ]);
     assert.equal(pathsFrom, '.');
@@ -173,13 +173,11 @@ suite("k3d's configuration files", () => {
     assert.deepEqual(second?.ports, [
       { containerPort: 30_000, hostPort: 9000, listenAddress: '0.0.0.0', protocol: 'UDP' },
     ]);
-    assert.deepEqual(config.notices, [
-      'image is ignored: nodes always run the Kubernetes version of this kubelab',
-    ]);
+    assert.deepEqual([config.notices, config.unsupported, config.otherVersions], [[], [], []]);
   });
 
   test('k3d node filters accept ranges, but a port is mapped to only one of the matching nodes', () => {
-    const { nodes = [], notices } = read(`
+    const { nodes = [], unsupported } = read(`
       kind: Simple
       agents: 3
       ports: [{port: "8080:80", nodeFilters: ["agent:1-"]}]
@@ -195,9 +193,9 @@ suite("k3d's configuration files", () => {
       [0, 0, 1, 0],
     );
     assert.deepEqual(nodes[0]?.kubeletExtraArgs, { 'max-pods': '9' });
-    assert.deepEqual(notices, [
-      '/b:/b is ignored: agent:7 matches no node',
-      '--kubelet-arg=no-such is ignored: unknown flag: --no-such',
+    assert.deepEqual(unsupported, [
+      '/b:/b is not supported: agent:7 matches no node',
+      '--kubelet-arg=no-such is not supported: unknown flag: --no-such',
     ]);
   });
 
@@ -221,7 +219,8 @@ suite("k3d's configuration files", () => {
         '--tls-san=api.test,127.0.0.1',
         '--cluster-cidr=10.42.0.0/16',
         '--flannel-backend=none',
-        '--disable=traefik',
+        '--disable=traefik,coredns',
+        '--secrets-encryption',
       ],
       'volumes: [{volume: "/src/audit:/etc/audit"}],',
     );
@@ -240,8 +239,9 @@ suite("k3d's configuration files", () => {
       [node?.taints, node?.labels?.['disk'], node?.kubeProxyArgs],
       [['a=b:NoSchedule'], 'ssd', { 'metrics-bind-address': '127.0.0.1:10249' }],
     );
+    assert.deepEqual(config.addons, { ingress: false });
+    assert.match(String(config.unsupported), /^--secrets-encryption is not .*,--disable=coredns is not /);
     assert.deepEqual(config.notices, [
-      '--disable=traefik is ignored: kubelab does not use k3s',
       '--kube-proxy-arg=oom-score-adj is ignored: kubelab has no equivalent',
     ]);
   });
@@ -298,7 +298,11 @@ suite("k3d's configuration files", () => {
   });
 
   test("k3d's memory limits, named volumes and port ranges apply to the nodes", () => {
-    const { nodes = [], notices } = read(`
+    const {
+      nodes = [],
+      notices,
+      unsupported,
+    } = read(`
       kind: Simple
       agents: 1
       volumes: [{volume: "services:/srv:ro,z"}, {volume: "./charts:k3s-manifests"}]
@@ -316,10 +320,8 @@ suite("k3d's configuration files", () => {
       nodes[0]?.ports?.map(({ hostPort, containerPort }) => `${hostPort}:${containerPort}`),
       ['8080:30080', '8081:30081'],
     );
-    assert.match(
-      notices.join('\n'),
-      /^the volume services is not a Docker .*\nthe mount k3s-manifests has no effect/,
-    );
+    assert.match(notices.join(), /^the volume services is not a Docker /);
+    assert.match(String(unsupported), /^the mount k3s-manifests is not supported/);
     assert.throws(
       () => read('{kind: Simple, options: {runtime: {serversMemory: 1m}}}'),
       /serversMemory: .*128Mi/,

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { choosePublishing } from './publishing.ts';
 
-const choose = (request: object, lab: object, tell: (notice: string) => void = assert.fail) =>
-  choosePublishing({ driver: 'docker', ...request }, { isNew: true, ...lab }, tell);
+const choose = (request: object, lab: object) =>
+  choosePublishing({ driver: 'docker', ...request }, { isNew: true, ...lab });
 
 test('node ports are the default for new labs only, and not for kind clusters or tests', () => {
   assert.equal(choose({}, {}), 'node-ports');
@@ -13,9 +13,6 @@ test('node ports are the default for new labs only, and not for kind clusters or
   assert.equal(choose({ publishServices: 'all' }, { isNew: false, isForTests: true }), 'all');
 });
 
-test('a hollow lab publishes nothing, and says so only if the user has asked for it', () => {
-  const notices: string[] = [];
+test('a hollow lab publishes nothing', () => {
   assert.equal(choose({ driver: 'hollow' }, {}), undefined);
-  choose({ driver: 'hollow', publishServices: 'all' }, {}, (notice) => notices.push(notice));
-  assert.match(notices.join(), /publishServices is ignored/);
 });

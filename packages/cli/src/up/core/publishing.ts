@@ -5,12 +5,7 @@ import { describeDriver, type LabRequest, type Publishing } from '@kubelab/lab/p
 export function choosePublishing(
   { driver, kindCluster, publishServices }: Pick<LabRequest, 'driver' | 'kindCluster' | 'publishServices'>,
   { isNew, isForTests = false }: { readonly isNew: boolean; readonly isForTests?: boolean | undefined },
-  tell: (notice: string) => void,
 ): Publishing | undefined {
-  if (describeDriver(driver).hasPodNetwork)
-    return publishServices ?? (isNew && kindCluster === undefined && !isForTests ? 'node-ports' : undefined);
-
-  if ((publishServices ?? 'none') !== 'none')
-    tell('publishServices is ignored: hollow nodes have no network');
-  return undefined;
+  if (!describeDriver(driver).hasPodNetwork) return undefined;
+  return publishServices ?? (isNew && kindCluster === undefined && !isForTests ? 'node-ports' : undefined);
 }

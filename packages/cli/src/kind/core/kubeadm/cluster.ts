@@ -1,15 +1,15 @@
 /** Translates a ClusterConfiguration. Pure. */
-import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { KUBEADM_PKI, mountAt, type NodeMount, PARTS, type Part } from '@kubelab/lab/plan';
+import type { Tell } from '../../../core/notices.ts';
 import { componentFlag } from './component-flags.ts';
 import {
   always,
   type Comparison,
   ignored,
   NO_EQUIVALENT,
+  rejected,
   type Rule,
   Setting,
-  type Tell,
   translate,
 } from './settings.ts';
 import { type ComponentFlag, mountComponentFiles, readVolumes } from './volumes.ts';
@@ -22,7 +22,6 @@ export const SECTIONS: Readonly<Record<Part, string>> = {
   'controller-manager': 'controllerManager',
 };
 
-const NO_IMAGES = ignored(`the cluster runs kubelab's own components of Kubernetes ${KUBERNETES_VERSION}`);
 const HOST_NAME = /^[\w*]([\w.-]*\w)?$|^[\da-f:]*:[\da-f:.]+$/i;
 
 /** Returns the names to add to the API server's certificate. */
@@ -58,9 +57,8 @@ export function clusterSettings(
     certificatesDir: always(['/etc/kubernetes/pki'], NO_EQUIVALENT),
     controlPlaneEndpoint: ignored("clients reach the API through the lab's load balancer"),
     'etcd.local.dataDir': always(['/var/lib/etcd'], ignored("kubelab manages etcd's data directory")),
-    'etcd.external': ignored('the cluster has its own etcd'),
-    kubernetesVersion: NO_IMAGES,
-    imageRepository: NO_IMAGES,
+    'etcd.external': rejected('the cluster has its own etcd'),
+    kubernetesVersion: ({ text, tell }) => tell.version(`kubernetesVersion ${text}`, text),
   };
   for (const { part, flags, volumes } of parts) {
     rules[`${SECTIONS[part]}.extraVolumes`] = (setting) => volumes.push(...readVolumes(setting));

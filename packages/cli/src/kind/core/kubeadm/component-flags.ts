@@ -9,7 +9,7 @@ import { isSetByLab, MEMBER_ADDRESS, type Part, PROGRAM_NAMES } from '@kubelab/l
 import { flags as schedulerFlags } from '@kubelab/scheduler/flags';
 import { flagProblem } from '../../../core/kubelet-args.ts';
 import { usableGates, usableRuntimeConfig } from '../switches.ts';
-import { always, ignored, isLoggingFlag, NO_EFFECT, type Setting } from './settings.ts';
+import { always, ignored, isLoggingFlag, NO_EFFECT, rejected, type Setting } from './settings.ts';
 
 /** The flags of kubelab's own implementation of each component. */
 export const SPECS: Readonly<Record<Part, FlagSpecs>> = {
@@ -23,7 +23,7 @@ export const SPECS: Readonly<Record<Part, FlagSpecs>> = {
 type FlagRule = (setting: Setting) => string | void;
 
 const IS_MANAGED = 'kubelab manages this flag';
-const MANAGED = ignored(IS_MANAGED);
+const MANAGED = rejected(IS_MANAGED);
 /**
  * kind configurations set `--bind-address` so that Prometheus can scrape the component. A lab does not need the flag, because pods can
  * always reach the component.
@@ -46,9 +46,11 @@ const RULES: Readonly<Record<Part, Readonly<Record<string, FlagRule>>>> = {
     'listen-metrics-urls'(setting) {
       const port = /^http:\/\/(?:0\.0\.0\.0|\[::\]):(\d+)$/.exec(setting.text)?.[1];
       if (port !== undefined) return `http://${MEMBER_ADDRESS}:${port}`;
-      return setting.ignore('etcd does not run on a node, so only http://0.0.0.0:PORT is supported');
+      const why = 'etcd does not run on a node, so only http://0.0.0.0:PORT works';
+      // kubeadm's default only serves the probes of etcd's own pod.
+      return setting.text === 'http://127.0.0.1:2381' ? setting.ignore(why) : setting.reject(why);
     },
-    'wal-dir': MANAGED,
+    'wal-dir': ignored(IS_MANAGED),
   },
   apiserver: {
     'feature-gates': GATES,
@@ -88,14 +90,14 @@ const RESTRICTS: Readonly<Record<string, (value: string) => boolean>> = {
 };
 
 /**
- * Returns the flag value to pass to kubelab's component. If the flag is not passed on, returns undefined and reports a notice where
+ * Returns the flag value to pass to kubelab's component. If the flag is not passed on, returns undefined and reports it where
  * necessary.
  */
 export function componentFlag(part: Part, setting: Setting): string | undefined {
   const { key: name, text } = setting;
   if (isLoggingFlag(name)) return undefined;
   if (Object.hasOwn(RULES[part], name)) return RULES[part][name]?.(setting) ?? undefined;
-  if (isSetByLab(part, name)) return setting.ignore(IS_MANAGED);
+  if (isSetByLab(part, name)) return setting.reject(IS_MANAGED);
   const argv = [`--${name}=${text}`];
   if (Object.hasOwn(SPECS[part], name)) {
     const problem = flagProblem(SPECS[part], argv);
@@ -106,10 +108,10 @@ export function componentFlag(part: Part, setting: Setting): string | undefined 
     if (other.check?.([text]) === undefined) return undefined;
     return RESTRICTS[name]?.(text) === true
       ? setting.refuse(other.description)
-      : setting.ignore(other.description);
+      : setting.reject(other.description);
   }
   const why = `kubelab's ${PROGRAM_NAMES[part]} does not have this flag`;
   const hint = flagProblem(SPECS[part], argv)?.hint;
   if (part === 'apiserver' && ACCESS_FLAG.test(name)) return setting.refuse(why, hint);
-  return setting.ignore(hint === undefined ? why : `${why}; ${hint}`);
+  return setting.reject(hint === undefined ? why : `${why}; ${hint}`);
 }

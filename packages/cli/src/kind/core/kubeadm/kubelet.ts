@@ -13,13 +13,14 @@ import {
   isLoggingFlag,
   NO_EFFECT,
   NO_EQUIVALENT,
+  rejected,
   type Rule,
   type Setting,
   translate,
 } from './settings.ts';
 
-const AUTHORIZED = ignored('the kubelet always authenticates and authorizes requests');
-const MANAGED = ignored('kubelab manages this setting');
+const AUTHORIZED = rejected('the kubelet always authenticates and authorizes requests');
+const MANAGED = rejected('kubelab manages this setting');
 const refused = (why: string) => (setting: Setting) => setting.refuse(why);
 
 /**
@@ -118,7 +119,7 @@ function addFlag(args: Record<string, string>, setting: Setting, name: string, v
     args[name] = [args[name] ?? [], gates].flat().join(',');
     return;
   }
-  if (!Object.hasOwn(kubeletFlags, name)) return setting.ignore("kubelab's kubelet does not have this flag");
+  if (!Object.hasOwn(kubeletFlags, name)) return setting.reject("kubelab's kubelet does not have this flag");
   const text = value.replace(/^(True|False)$/, (word) => word.toLowerCase());
   const problem = flagProblem(kubeletFlags, [`--${name}=${text}`]);
   if (problem !== undefined) setting.fail(problem.message, problem.hint);

@@ -2,10 +2,10 @@
 import { posix } from 'node:path';
 import { isWithin, mountAt, type NodeMount, type Part, PARTS, PROGRAM_NAMES } from '@kubelab/lab/plan';
 import { splitKubeletArg } from '../../../core/kubelet-args.ts';
+import type { Tell } from '../../../core/notices.ts';
 import { SECTIONS } from './cluster.ts';
 import { isTree, type Tree } from './documents.ts';
 import { type ParseYaml, type Patch, withoutHeader } from './patches.ts';
-import type { Tell } from './settings.ts';
 
 /** Reads the files in a host folder whose names match `wanted`, and returns their contents keyed by file name. */
 export type ReadFolder = (folder: string, wanted: RegExp) => Readonly<Record<string, string>>;
@@ -41,7 +41,7 @@ export function folderPatches(
     folder === undefined ||
     mounts.some(({ containerPath }) => isWithin(posix.dirname(containerPath), directory))
   ) {
-    tell(`patches.directory ${directory} is ignored: the node's extraMounts must mount it as a whole`);
+    tell.reject(`patches.directory ${directory}`, "the node's extraMounts must mount it as a whole");
     return [];
   }
   const files = readFolder(folder.hostPath, FILE_NAME);
@@ -59,7 +59,7 @@ export function folderPatches(
     });
 }
 
-/** Converts a static pod patch. Flags that a JSON patch appends become `extraArgs`; all other changes are reported as ignored. */
+/** Converts a static pod patch. Flags that a JSON patch appends become `extraArgs`; all other changes are rejected. */
 function podPatches(path: string, part: Part | undefined, content: unknown, tell: Tell): Patch[] {
   const operations = Array.isArray(content)
     ? content.filter(isTree)
@@ -73,7 +73,7 @@ function podPatches(path: string, part: Part | undefined, content: unknown, tell
     }
     for (const leaf of op === 'test' ? [] : leaves(String(at), value))
       if (!WITHOUT_EFFECT.test(leaf))
-        tell(`${leaf} in the patch ${path} is ignored: kubelab has no equivalent`);
+        tell.reject(`${leaf} in the patch ${path}`, 'kubelab has no equivalent');
     return [];
   });
 }

@@ -4,7 +4,7 @@ import { isGeneratedNodeName, type KubeletArgs } from '@kubelab/lab/plan';
 import { Fields } from '../../../core/fields.ts';
 import { TAINT } from '../../../core/node-settings.ts';
 import { addKubeletArg } from './kubelet.ts';
-import { always, type Comparison, ignored, NO_EFFECT, type Setting, translate } from './settings.ts';
+import { always, type Comparison, NO_EFFECT, rejected, type Setting, translate } from './settings.ts';
 
 /** Phases of `kubeadm init` that install add-ons, which a cluster can do without. */
 const ADDON_PHASE = /^addon(\/(coredns|kube-proxy))?$/;
@@ -36,7 +36,7 @@ export function registrationOf(
   translate(kind, comparison, {
     'nodeRegistration.name'(setting) {
       if (isGeneratedNodeName(setting.text)) result.name = setting.text;
-      else setting.ignore('a node name must have the form node-N, NAME-workerN or NAME-control-planeN');
+      else setting.reject('a node name must have the form node-N, NAME-workerN or NAME-control-planeN');
     },
     'nodeRegistration.taints'(setting) {
       result.taints = setting.list.map((taint) => taintText(taint, setting));
@@ -50,16 +50,17 @@ export function registrationOf(
     'nodeRegistration.kubeletExtraArgs.*': (setting) => addKubeletArg(result.args, setting),
     'nodeRegistration.criSocket': always(
       ['/run/containerd/containerd.sock', 'unix:///var/run/containerd/containerd.sock'],
-      ignored("kubelab chooses the node's container runtime"),
+      rejected("kubelab chooses the node's container runtime"),
     ),
     'nodeRegistration.ignorePreflightErrors': NO_EFFECT,
     'nodeRegistration.imagePullPolicy': NO_EFFECT,
+    timeouts: NO_EFFECT,
     // `translate.ts` has already applied these patches.
     'patches.directory': NO_EFFECT,
     skipPhases(setting) {
       for (const phase of setting.list.map(String)) {
         if (ADDON_PHASE.test(phase)) result.skippedPhases.push(phase);
-        else if (!CHECKING_PHASE.test(phase)) setting.ignore(`the phase ${phase} cannot be skipped`);
+        else if (!CHECKING_PHASE.test(phase)) setting.reject(`the phase ${phase} cannot be skipped`);
       }
     },
   });

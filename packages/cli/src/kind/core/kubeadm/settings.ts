@@ -2,9 +2,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '@kubelab/component-base';
 import { flagValue } from '../../../core/fields.ts';
+import type { Tell } from '../../../core/notices.ts';
 import { argsMap, type DocumentKind, type Documents, isArgsKey, isTree } from './documents.ts';
 
-export type Tell = (notice: string) => void;
+/** Matches the flags and fields that only tune performance, the startup of kubeadm, or where its images come from. */
+const TUNING = new RegExp(
+  [
+    '^(kube-?api-?(qps|burst)|concurrent-.*-syncs|delete-collection-workers|http2-max-streams.*|.*watch-cache.*)$',
+    '^(audit-(log|webhook)-(batch-.*|compress|mode)|etcd-.*-(timeout|interval|period)|lease-reuse-.*|.*profiling)$',
+    '^(kubelet-preferred-address-types|enable-aggregator-routing|permit-.*-sharing|oom-?score-?adj|maxPerCore)$',
+    '^(timeoutForControlPlane|imageRepository|clusterName)$',
+  ].join('|'),
+  'i',
+);
 
 export class Setting {
   readonly kind: DocumentKind;
@@ -38,8 +48,14 @@ export class Setting {
     return [this.value].flat().map((value) => new Setting(this.kind, this.keys, value, this.tell));
   }
 
+  /** For a setting that cannot matter in a lab. */
   ignore(why: string): undefined {
     this.tell(`${this.name} is ignored: ${why}`);
+  }
+
+  /** For a setting that kubelab cannot apply. */
+  reject(why: string): undefined {
+    return TUNING.test(this.key) ? this.ignore(why) : this.tell.reject(this.name, why);
   }
 
   fail(why: string, hint?: string): never {
@@ -67,6 +83,11 @@ export const ignored =
   (setting) =>
     setting.ignore(why);
 
+export const rejected =
+  (why: string): Rule =>
+  (setting) =>
+    setting.reject(why);
+
 /**
  * Returns a rule for a setting that cannot be changed in kubelab. The rule accepts `values`, which describe what kubelab does anyway. Any
  * other value is passed to `otherwise`.
@@ -77,7 +98,7 @@ export const always =
     if (!values.includes(setting.text)) otherwise(setting);
   };
 
-export const NO_EQUIVALENT = ignored('kubelab has no equivalent');
+export const NO_EQUIVALENT = rejected('kubelab has no equivalent');
 
 /**
  * Calls a rule for each setting that patches have added or changed. `otherwise` is called for settings without a rule, and `removed` for
@@ -88,7 +109,7 @@ export function translate(
   { generated, patched, tell }: Comparison,
   rules: Rules,
   otherwise: Rule = NO_EQUIVALENT,
-  removed: Rule = ignored("removing it does not change kubelab's default"),
+  removed: Rule = rejected("removing it does not change kubelab's default"),
 ): void {
   const ruleAt = (keys: readonly string[]) => {
     const path = [keys, [...keys.slice(0, -1), '*']].map((each) => each.join('.'));

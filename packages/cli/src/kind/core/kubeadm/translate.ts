@@ -5,6 +5,7 @@
 import { posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { mountAt, type NodeMount } from '@kubelab/lab/plan';
+import type { Tell } from '../../../core/notices.ts';
 import { ACCOUNT_KEY, clusterSettings } from './cluster.ts';
 import {
   DOCUMENT_KINDS,
@@ -21,7 +22,7 @@ import { kubeletConfigArgs } from './kubelet.ts';
 import { folderPatches, type FolderReader } from './patch-folder.ts';
 import { applyPatches, hasPatchFor, type Patch } from './patches.ts';
 import { registrationOf } from './registration.ts';
-import { type Comparison, type Rule, type Tell, translate, valueAt } from './settings.ts';
+import { type Comparison, type Rule, translate, valueAt } from './settings.ts';
 
 export interface PatchedNode {
   readonly image: string | undefined;

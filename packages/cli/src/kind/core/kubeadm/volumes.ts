@@ -112,7 +112,7 @@ function mountFiles(
     const isFile = value !== '-' && (FILE_FLAG.test(name) || (value.startsWith('/') && PATH_FLAG.test(name)));
     const earlier = args[name];
     if (!isFile) args[name] = repeated(earlier, value);
-    if (isFile && value === '') setting.ignore("an empty path does not replace kubelab's default");
+    if (isFile && value === '') setting.reject("an empty path does not replace kubelab's default");
     // Skip a flag that points to the system CA certificates, because they are already the default. Keep the flag if a mount replaces those
     // certificates.
     if (!isFile || value === '' || (value === SYSTEM_CERTIFICATES && !mountAt(mounts, value))) continue;
