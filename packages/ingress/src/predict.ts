@@ -1,7 +1,7 @@
 /** Compiles the routes as the controller does, and predicts a request's route for `kubelab why --to`. */
-import { type Ingress, type IngressClass, objectKey } from '@kubelab/api';
+import { type ConfigMap, type Ingress, type IngressClass, objectKey, type Secret } from '@kubelab/api';
 import type { PredictRoute, RoutePrediction, RouteQuestion } from '@kubelab/api/route-prediction';
-import { isOurs } from '@kubelab/api/ingress';
+import { isOurs, type Referenced, referencesOf } from '@kubelab/api/ingress';
 import { INGRESS_ADDRESS } from './core/address-service.ts';
 import { compileRoutes, CONTROLLER, wildcardOf } from './core/compile.ts';
 import { chooseRoute, matchesPath } from './core/match.ts';
@@ -34,9 +34,17 @@ export const predictRoute: PredictRoute = async (question) => {
 async function predictIngresses(question: RouteQuestion, classes: IngressClass[]): Promise<RoutePrediction> {
   const { url, sources } = question;
   const ingresses = await listAt<Ingress>(question, '/apis/networking.k8s.io/v1/ingresses');
-  const table = compileRoutes({ ...sources, ingresses, classes });
   const facts = factsOfUrl(url);
   const hosts = [facts.host, wildcardOf(facts.host), ''];
+  const concerned = ingresses.filter(
+    ({ spec }) => spec.defaultBackend ?? spec.rules?.some(({ host = '' }) => hosts.includes(host)),
+  );
+  const table = compileRoutes({
+    ...sources,
+    ...(await readReferenced(question, concerned)),
+    ingresses,
+    classes,
+  });
   const rules = ingresses.flatMap(rulesIn).filter(({ host }) => hosts.includes(host));
   const passed = url.protocol === 'https:' ? table.passthrough?.get(facts.host) : undefined;
   if (passed !== undefined)
@@ -84,6 +92,22 @@ async function predictIngresses(question: RouteQuestion, classes: IngressClass[]
     `Name the Service's port, ${meant.port}.`,
     another === undefined ? rule?.fix('backend/service/port', { number: meant.port }) : undefined,
   );
+}
+
+async function readReferenced({ read }: RouteQuestion, ingresses: readonly Ingress[]): Promise<Referenced> {
+  const readAll = async <T>(resource: string, field: 'secret' | 'configMap') => {
+    const found = new Map<string, T | undefined>();
+    for (const key of new Set(ingresses.flatMap((each) => referencesOf(each)[field] ?? []))) {
+      const [namespace = '', name] = key.split('/').map(encodeURIComponent);
+      if (namespace && name)
+        found.set(key, await read<T>(`/api/v1/namespaces/${namespace}/${resource}/${name}`));
+    }
+    return (key: string) => found.get(key);
+  };
+  return {
+    secret: await readAll<Secret>('secrets', 'secret'),
+    configMap: await readAll<ConfigMap>('configmaps', 'configMap'),
+  };
 }
 
 function rulesIn(ingress: Ingress) {
