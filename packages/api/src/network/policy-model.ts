@@ -92,7 +92,11 @@ export class PolicyModel {
 
   /** Returns the pods of a node to which the policy applies. */
   selectedBy({ metadata, spec }: DeepReadonly<NetworkPolicy>, nodeName: string): Endpoint[] {
-    const isSelected = this.#peerMatcher(metadata.namespace ?? '', { podSelector: spec.podSelector ?? {} });
+    const isSelected = peerMatcher(
+      metadata.namespace ?? '',
+      { podSelector: spec.podSelector ?? {} },
+      this.#namespaceLabels,
+    );
     return this.#endpoints.filter((endpoint) => endpoint.nodeName === nodeName && isSelected(endpoint));
   }
 
@@ -101,14 +105,16 @@ export class PolicyModel {
    * connects to pods from the nodes' addresses. As a destination, it is only its `sockets`.
    */
   addressesOf(namespace: string, peer: DeepReadonly<Peer>, direction: Direction): string[] {
-    const ofPods = this.#endpoints.filter(this.#peerMatcher(namespace, peer)).map(({ address }) => address);
+    const ofPods = this.#endpoints
+      .filter(peerMatcher(namespace, peer, this.#namespaceLabels))
+      .map(({ address }) => address);
     const hasNodes = direction === 'ingress' && this.selectsBuiltIn(namespace, peer, INGRESS_LABELS);
     return hasNodes ? [...ofPods, ...this.nodeAddresses] : ofPods;
   }
 
   /** Reports whether a peer's selectors match the component that has these labels. */
   selectsBuiltIn(namespace: string, peer: DeepReadonly<Peer>, labels: Labels): boolean {
-    return this.#peerMatcher(namespace, peer)({ namespace: 'kube-system', labels });
+    return peerMatcher(namespace, peer, this.#namespaceLabels)({ namespace: 'kube-system', labels });
   }
 
   /** Returns the sockets that an egress rule of a policy in `namespace` allows. */
@@ -129,20 +135,22 @@ export class PolicyModel {
       return number === undefined ? [] : [[address, number] as const];
     });
   }
+}
 
-  #peerMatcher(
-    namespace: string,
-    peer: DeepReadonly<Peer>,
-  ): (endpoint: Pick<Endpoint, 'namespace' | 'labels'>) => boolean {
-    const pods = labelSelectorMatcher(peer.podSelector ?? {});
-    if (peer.namespaceSelector === undefined)
-      return (endpoint) => endpoint.namespace === namespace && pods.matches(endpoint.labels);
-    const namespaces = labelSelectorMatcher(peer.namespaceSelector);
-    const chosen = new Set(
-      [...this.#namespaceLabels].flatMap(([name, labels]) => (namespaces.matches(labels) ? [name] : [])),
-    );
-    return (endpoint) => chosen.has(endpoint.namespace) && pods.matches(endpoint.labels);
-  }
+/** Returns a test for the pods that a peer's selectors match, for a policy in `namespace`. */
+export function peerMatcher(
+  namespace: string,
+  peer: DeepReadonly<Peer>,
+  namespaceLabels: ReadonlyMap<string, Labels>,
+): (endpoint: Pick<Endpoint, 'namespace' | 'labels'>) => boolean {
+  const pods = labelSelectorMatcher(peer.podSelector ?? {});
+  if (peer.namespaceSelector === undefined)
+    return (endpoint) => endpoint.namespace === namespace && pods.matches(endpoint.labels);
+  const namespaces = labelSelectorMatcher(peer.namespaceSelector);
+  const chosen = new Set(
+    [...namespaceLabels].flatMap(([name, labels]) => (namespaces.matches(labels) ? [name] : [])),
+  );
+  return (endpoint) => chosen.has(endpoint.namespace) && pods.matches(endpoint.labels);
 }
 
 /** Reports whether a rule's list of ports includes a port. An empty list includes all. */
@@ -192,20 +200,24 @@ function endpointOf(pod: DeepReadonly<Pod>, family: IpFamily): Endpoint[] {
   const { podIP = '', podIPs = [{ ip: podIP }] } = pod.status ?? {};
   const address = podIPs.find(({ ip }) => ip !== '' && ipFamilyOf(ip) === family)?.ip;
   if (pod.spec.hostNetwork === true || address === undefined || isPodTerminal(pod)) return [];
-  const namedPorts = new Map(
+  return [
+    {
+      namespace: pod.metadata.namespace ?? '',
+      labels: pod.metadata.labels ?? {},
+      address,
+      namedPorts: namedPortsOf(pod),
+      nodeName: pod.spec.nodeName,
+    },
+  ];
+}
+
+/** Returns the ports that a policy can name, such as `tcp/http` → 8080. */
+export function namedPortsOf(pod: DeepReadonly<Pod>): Map<string, number> {
+  return new Map(
     pod.spec.containers.flatMap(({ ports = [] }) =>
       ports.flatMap(({ name, protocol = 'TCP', containerPort }) =>
         name === undefined ? [] : [[`${protocol.toLowerCase()}/${name}`, containerPort] as const],
       ),
     ),
   );
-  return [
-    {
-      namespace: pod.metadata.namespace ?? '',
-      labels: pod.metadata.labels ?? {},
-      address,
-      namedPorts,
-      nodeName: pod.spec.nodeName,
-    },
-  ];
 }

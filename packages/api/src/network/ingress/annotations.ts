@@ -56,7 +56,7 @@ const VARIABLES = [
 export type Variables = Readonly<Record<(typeof VARIABLES)[number], string>>;
 
 export function hasOnlyKnownVariables(text: string): boolean {
-  return text.matchAll(VARIABLE).every(([, name]) => VARIABLES.some((known) => known === name));
+  return [...text.matchAll(VARIABLE)].every(([, name]) => VARIABLES.some((known) => known === name));
 }
 
 export function expand(text: string, variables: Partial<Variables>): string {
@@ -66,7 +66,7 @@ export function expand(text: string, variables: Partial<Variables>): string {
 /** Returns the server that `auth-url` names, or undefined if that depends on the request. */
 export function authServerOf(annotations: Annotations): { host: string; port: number } | undefined {
   const text = value(annotations, 'auth-url') ?? '';
-  const url = URL.parse(expand(text, { request_uri: '/', uri: '/' }));
-  if (url === null || url.host.includes('$')) return undefined;
+  const url = attempt(() => new URL(expand(text, { request_uri: '/', uri: '/' })));
+  if (url === undefined || url.host.includes('$')) return undefined;
   return { host: url.hostname, port: Number(url.port || (url.protocol === 'https:' ? 443 : 80)) };
 }

@@ -1,9 +1,9 @@
 /** Explains how NetworkPolicies affect a pod and the connections to a Service. */
 import type { NetworkPolicy, Node, Pod, Service } from '@kubelab/api';
+import { targetPortOn } from '@kubelab/api/endpoints';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { isPodActive, isPodReady } from '@kubelab/api/pods';
-import { directionsOf, INGRESS_LABELS } from '@kubelab/api/policy-model';
-import { targetPortOn } from '@kubelab/api/endpoints';
+import { directionsOf, hasPort, INGRESS_LABELS, namedPortsOf, peerMatcher } from '@kubelab/api/policy-model';
 import { enforcerNote } from './cni-plugin.ts';
 import {
   type AnyObject,
@@ -64,26 +64,24 @@ export function restrictionOf(policies: readonly NetworkPolicy[], pod: Pod, type
 /** Reports whether a rule covers a Service port. Policies apply to the pod's `targetPort`, not to the Service's `port`. */
 function coversPort({ ports = [] }: Rule, pod: Pod, servicePort: ServicePort) {
   const { protocol = 'TCP' } = servicePort;
-  const numberOf = (targetPort: number | string) => Number(targetPortOn({ ...servicePort, targetPort }, pod));
-  const target = Number(targetPortOn(servicePort, pod));
-  const covers = ({ port: first, endPort, protocol: allowed = 'TCP' }: (typeof ports)[number]) =>
-    allowed === protocol &&
-    (first === undefined || (numberOf(first) <= target && target <= (endPort ?? numberOf(first))));
-  return ports.length === 0 || ports.some(covers);
+  const port = Number(targetPortOn(servicePort, pod));
+  const names = [...namedPortsOf(pod)].flatMap(([key, number]) =>
+    number === port && key.startsWith(`${protocol.toLowerCase()}/`) ? key.split('/')[1] : [],
+  );
+  return [undefined, ...names].some((name) => hasPort(ports, { protocol, port, name }));
 }
 
 /** Whether the ingress rule allows the client. Returns undefined if the answer depends on an unknown client or on the client's address. */
 function admits({ from = [] }: Rule, pod: Pod, client: Client | undefined): boolean | undefined {
   if (from.length === 0) return true;
   if (client === undefined) return undefined;
+  const { namespace, labels, namespaceLabels = {} } = client;
+  const namespaces = new Map([[namespace, namespaceLabels]]);
   const isSelected = from.some(
-    ({ ipBlock, namespaceSelector, podSelector = {} }) =>
-      ipBlock === undefined &&
-      client.labels !== undefined &&
-      labelSelectorMatcher(podSelector).matches(client.labels) &&
-      (namespaceSelector === undefined
-        ? client.namespace === pod.metadata.namespace
-        : labelSelectorMatcher(namespaceSelector).matches(client.namespaceLabels)),
+    (peer) =>
+      peer.ipBlock === undefined &&
+      labels !== undefined &&
+      peerMatcher(pod.metadata.namespace ?? '', peer, namespaces)({ namespace, labels }),
   );
   return isSelected || (from.some(({ ipBlock }) => ipBlock !== undefined) ? undefined : false);
 }
