@@ -188,7 +188,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
         const body = await response.text();
         window.held += body;
         await typed;
-        return { status: response.status, text: async () => body };
+        return { status: response.status, headers: response.headers, text: async () => body };
       };
     }`);
     await act();
