@@ -19,3 +19,12 @@ export function contentsOf(
   const parts = [layers, Env ?? [], Entrypoint ?? [], Cmd ?? [], WorkingDir ?? '', User ?? ''];
   return layers ? hash('sha256', JSON.stringify(parts)) : undefined;
 }
+
+/** The folder, below the kubelet's, with a record for each pull or load whose files may not be on disk yet. */
+export const UNSYNCED_IMAGES = 'unsynced-images';
+
+export interface UnsyncedImages {
+  readonly names: readonly string[];
+  /** The images that the node had before, which are safe. */
+  readonly syncedIds?: readonly string[];
+}

@@ -7,7 +7,8 @@
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { mkdir, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { expecting, harmless, ifMissing, naming } from './errors.ts';
+import { promisify } from 'node:util';
+import { errorMessage, expecting, harmless, ifMissing, naming } from './errors.ts';
 import { realRandom } from './real-random.ts';
 
 type Content = string | Uint8Array | AsyncIterable<string | Uint8Array>;
@@ -116,6 +117,17 @@ export async function syncFiles(paths: Iterable<string>): Promise<void> {
   const files = new Set(paths);
   await inParallel(files, sync);
   await syncFoldersOf([...files]);
+}
+
+/** Syncs the whole file system that holds `path`, for files that other programs wrote. macOS syncs all of them. */
+export async function syncFileSystem(path: string): Promise<void> {
+  const { execFile } = await import('node:child_process');
+  await promisify(execFile)('sync', ['-f', path]).catch((error: unknown) => {
+    const isUnsupported = /option|usage|not (supported|implemented)|Invalid argument/i.test(
+      errorMessage(error),
+    );
+    if (!isUnsupported) ifMissing(error);
+  });
 }
 
 function syncFoldersOf(paths: readonly string[]): Promise<void> {

@@ -90,12 +90,17 @@ async function start(
   const machine = await readMachine(flags);
   const podCidr = new PodCidrFile(flags['pod-cidr-file']);
   if (flags['pod-cidr'] !== undefined) await podCidr.set(flags['pod-cidr']);
-  const engine = await createRuntime({
+  let engine = await createRuntime({
     flags,
     clock,
     nodeName: machine.nodeName,
     podCidr: () => podCidr.cidr,
   });
+  // CRI-O checks its own storage after a power failure.
+  if (flags['private-runtime'] && !engine.isHollow && !flags['container-runtime-endpoint'].includes('crio')) {
+    const { withDurableImages } = await import('./images/durable-images.ts');
+    engine = await withDurableImages(engine, { rootDir: flags['root-dir'], log, random });
+  }
   const takesLabStop = onLabStop !== undefined && !engine.isHollow;
   const runtime = takesLabStop ? await prepareLabStop(engine, flags['root-dir']) : engine;
   onStop(() => runtime.close());

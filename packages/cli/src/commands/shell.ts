@@ -58,7 +58,7 @@ scratch=$(mktemp -d) && trap 'find "$scratch" -xdev -delete' EXIT && tar -C "$sc
 for entry in "$scratch"/* "$scratch"/.[!.]* "$scratch"/..?*; do
   if [ -e "$entry" ] || [ -L "$entry" ]; then set -- "$@" "$entry"; fi
 done
-[ $# -gt 0 ] && mv -f -- "$@" "$target"`;
+[ $# -gt 0 ] && mv -f -- "$@" "$target" && { sync -f "$(dirname -- "$target")" 2>/dev/null || sync; }`;
 
 interface Place {
   readonly member: MemberPlan | undefined;

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { lstat, mkdtempDisposable, readdir } from 'node:fs/promises';
@@ -6,13 +7,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
+import { UNSYNCED_IMAGES, type UnsyncedImages } from '@kubelab/api/image-contents';
 import { UsageError } from '@kubelab/component-base';
 import { errorMessage, expecting, harmless } from '@kubelab/component-base/errors';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import type { OpenLab } from '@kubelab/lab';
-import { flushLab } from '@kubelab/lab/folder';
 import { ImageStore, readArchive, withTag } from '@kubelab/lab/images';
-import { describeLab, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { describeLab, KUBELET_DIR, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { run } from '@kubelab/lab/processes';
 import { withArchiveFile } from '../archive-file.ts';
 import { registersItself } from '../core/kubelet-args.ts';
@@ -72,8 +73,7 @@ async function load(
       archive,
       overridesHost ? await idsOnHost(names, report) : undefined,
     );
-  await loadIntoNodes(lab, archive.path, nodes, report);
-  await flushLab(lab);
+  await loadIntoNodes(lab, { path: archive.path, names }, nodes, report);
   return names;
 }
 
@@ -128,7 +128,7 @@ async function saveFromHost(image: string, path: string): Promise<string> {
  */
 async function loadIntoNodes(
   lab: OpenLab,
-  archive: string,
+  archive: { readonly path: string; readonly names: readonly string[] },
   only: LoadOptions['nodes'],
   report: Reporter,
 ): Promise<void> {
@@ -142,6 +142,7 @@ async function loadIntoNodes(
   // The archive is deleted afterwards, so wait for every node even if one fails.
   const taken = await Promise.allSettled(
     running.map(async (node) => {
+      const sync = await recordUnsynced(lab, node, archive.names);
       const [command = '', ...args] = await loadCommand(lab, node);
       const child = spawn(command, args, { stdio: ['pipe', 'ignore', 'pipe'] });
       createInterface({ input: child.stderr }).on('line', (line) =>
@@ -152,10 +153,11 @@ async function loadIntoNodes(
         ),
       );
       // The pipe breaks if the child process fails, and the child's error message is more useful.
-      const sent = pipeline(createReadStream(archive), child.stdin).catch(
+      const sent = pipeline(createReadStream(archive.path), child.stdin).catch(
         expecting('EPIPE', 'ECONNRESET', 'ENOTCONN', 'ERR_STREAM_PREMATURE_CLOSE', 'ERR_STREAM_DESTROYED'),
       );
       await Promise.all([once(child, 'close'), sent]);
+      await sync();
       // Ignore the failure if the node's kubelet does not register itself. On such a node, the container runtime only starts once the Node
       // object exists.
       if (child.exitCode !== 0 && registersItself(node.node?.kubeletExtraArgs))
@@ -164,6 +166,27 @@ async function loadIntoNodes(
   );
   const failed = taken.find((each) => each.status === 'rejected');
   if (failed !== undefined) throw failed.reason;
+}
+
+/**
+ * Tells the node's kubelet to discard these images if the power fails before they are on disk. Returns the function
+ * that syncs them. A load that is repeated also removes the record of the interrupted one.
+ */
+async function recordUnsynced(
+  lab: OpenLab,
+  node: MemberPlan,
+  names: readonly string[],
+): Promise<() => Promise<void>> {
+  const text = JSON.stringify({ names } satisfies UnsyncedImages);
+  const folder = `${KUBELET_DIR}/${UNSYNCED_IMAGES}`;
+  const onNode = async (script: string) =>
+    void (await run(
+      await lab.driver.shellCommand(lab, node, ['sh', '-c', script, folder, hash('sha1', text), text]),
+      '',
+    ));
+
+  await onNode('mkdir -p "$0" && printf %s "$2" >"$0/$1" && sync "$0/$1" "$0"');
+  return () => onNode('sync -f "$0" && rm -f "$0/$1" && sync "$0"');
 }
 
 /** Returns the command that loads an image archive from stdin into a node's container runtime. */

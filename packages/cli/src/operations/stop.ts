@@ -1,5 +1,6 @@
 import { inTurns, logFault, markDown, type OpenLab } from '@kubelab/lab';
 import { requireOwnContainers } from '@kubelab/lab/docker';
+import { flushLab } from '@kubelab/lab/folder';
 import type { MemberPlan } from '@kubelab/lab/plan';
 import { stopPublisher } from '@kubelab/lab/processes';
 import { endPodsOf, stopContainersOf } from '../cluster/end-pods.ts';
@@ -12,6 +13,7 @@ export async function stopLab(lab: OpenLab): Promise<void> {
     await lab.driver.stopAll(lab);
   });
   await markDown(lab, lab.plan.members);
+  await flushLab(lab);
 }
 
 /** Stops these members gracefully. A node terminates its pods first, like a machine that shuts down. */

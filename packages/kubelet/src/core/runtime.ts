@@ -83,6 +83,8 @@ export interface Runtime {
   exportImage(image: string): Promise<Readable>;
   listImages(): Promise<readonly ImageInfo[]>;
   removeImage(image: string): Promise<void>;
+  /** Deletes the layers that interrupted pulls and removed images have left, so that no pull reuses them. */
+  removeUnusedLayers?(): Promise<void>;
 
   /** Returns the PID of the container's first process, or 0 if it is not running. Absent without real processes. */
   containerPid?(id: string): Promise<number>;

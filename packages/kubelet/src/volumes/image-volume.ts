@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdir, rename } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { syncFileSystem } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { VolumeError } from './volume-error.ts';
@@ -14,6 +15,7 @@ export async function unpackImage(folder: string, open: () => Promise<Readable>)
   await removeTree(partial);
   await mkdir(partial, { recursive: true, mode: 0o755 });
   await extract(await open(), partial);
+  await syncFileSystem(partial);
   await rename(partial, folder);
 }
 

@@ -1,13 +1,13 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ComponentOptions, UsageError } from '@kubelab/component-base';
+import { syncFileSystem } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { type EngineRegistryInfo, registriesOfEngine } from '../core/engine-registries.ts';
 import { membersOf } from '../core/plan.ts';
 import { IP_FAMILIES } from '../core/up-settings.ts';
 import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
 import { askEngine } from '../drivers/docker/engine-api.ts';
-import { flushFolder } from '../drivers/flush.ts';
 import { engineSettings } from '../folder/node-files.ts';
 import { giveToOwnerOf } from '../folder/owners.ts';
 import { labPkiPlan } from '../folder/pki.ts';
@@ -71,7 +71,7 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
       const err = await giveToOwnerOf(flags['owner-of'], flags.folder);
       if (err !== undefined) log.warn("could not change the owner of the lab's files", { err });
     }
-    await flushFolder(flags.folder);
+    await syncFileSystem(flags.folder);
     log.info('lab folder is ready', { folder: flags.folder });
   },
 };

@@ -1,15 +1,9 @@
+import { syncFileSystem } from '@kubelab/component-base/durable-files';
 import { describeLab } from '../core/description.ts';
 import { membersOf } from '../core/plan.ts';
-import { failingWith, NOT_INSTALLED, run } from '../run.ts';
+import { failingWith, run } from '../run.ts';
 import { NOT_RUNNING } from './docker/engine.ts';
 import type { OpenLab } from './driver.ts';
-
-/** Flushes the file system that contains this folder. On macOS, `sync` ignores its arguments and flushes all file systems. */
-export async function flushFolder(path: string): Promise<void> {
-  await run(['sync', '-f', path]).catch(
-    failingWith(NOT_INSTALLED, /option|usage|not (supported|implemented)|Invalid argument/i),
-  );
-}
 
 /**
  * Flushes the lab's files to disk, so that a power failure does not leave empty files. This syncs whole file systems, because container
@@ -19,7 +13,7 @@ export async function flushLab(lab: OpenLab): Promise<void> {
   const { hasContainers, keepsDataInVolumes } = describeLab(lab.plan);
   // Skip labs without containers. They have no image layers to lose, and flushing would slow down the many tests that create such labs.
   if (!hasContainers) return;
-  await flushFolder(lab.folder.path);
+  await syncFileSystem(lab.folder.path);
   if (!keepsDataInVolumes) return;
   // All volumes are on the same disk of the engine, so it is enough to run `sync` on one node.
   const states = await lab.driver.status(lab);

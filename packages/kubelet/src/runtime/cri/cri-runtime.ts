@@ -90,6 +90,7 @@ function dialectCalls(dialect: () => Promise<Dialect>) {
     loadImage: async (...args) => (await dialect()).loadImage(...args),
     exportImage: async (...args) => (await dialect()).exportImage(...args),
     removeImage: async (...args) => (await dialect()).removeImage(...args),
+    removeUnusedLayers: async () => (await dialect()).removeUnusedLayers?.(),
     listImages: async () => (await dialect()).listImages(),
     imageTags: async () => (await dialect()).imageTags?.(),
     imagePath: async () => (await dialect()).imagePath(),

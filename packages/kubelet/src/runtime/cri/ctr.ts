@@ -78,6 +78,15 @@ export class Ctr {
     await this.#run(['images', 'remove', name]);
   }
 
+  /** Deletes the leases that keep the layers of interrupted pulls for a day, and then all unused layers. */
+  async collectGarbage(): Promise<void> {
+    // Only the deletion of a lease waits for the garbage collector, so there has to be at least one.
+    await this.#run(['leases', 'create', '--expires', '1h']);
+    const leases =
+      (await this.#run(['leases', 'list'])).match(/^\S+(?=.*containerd\.io\/gc\.expire)/gm) ?? [];
+    await this.#run(['leases', 'delete', '--sync', '--', ...leases]);
+  }
+
   async push(name: string, credentials: RegistryCredentials | undefined): Promise<void> {
     const login =
       credentials === undefined ? [] : ['--user', `${credentials.username}:${credentials.password}`];

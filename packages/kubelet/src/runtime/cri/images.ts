@@ -19,6 +19,7 @@ type ImageCalls =
   | 'exportImage'
   | 'listImages'
   | 'removeImage'
+  | 'removeUnusedLayers'
   | 'imageTags'
   | 'imagePath';
 
@@ -121,6 +122,7 @@ export function criImages(client: CriClient, ctr: Ctr, clock: Clock): CriImages 
       if (byDigest !== undefined && first !== undefined) await ctr.tag(first, byDigest);
       await appears(byDigest ?? name);
     },
+    removeUnusedLayers: () => ctr.collectGarbage(),
     imageTags: async () => ({
       async add(image, name) {
         const wanted = await find(image);
