@@ -22,6 +22,15 @@ export function hasProxy({ httpProxy, httpsProxy }: Proxies): boolean {
   return httpProxy !== undefined || httpsProxy !== undefined;
 }
 
+/** Removes the user names and passwords from all addresses in these settings, with or without a scheme. */
+export function withoutCredentials<T extends Proxies>(settings: T): T {
+  const strip = (_key: string, value: unknown) =>
+    typeof value === 'string' && !value.startsWith('/')
+      ? value.replace(/^([a-z][a-z\d+]*:\/\/)?.*@/is, '$1')
+      : value;
+  return JSON.parse(JSON.stringify(settings), strip) as T;
+}
+
 /** Converts proxy settings to environment variables. The result is empty if there is no proxy. */
 export function proxyVariables(proxies: Proxies): Record<string, string> {
   const { httpProxy, httpsProxy, noProxy = [] } = proxies;

@@ -54,8 +54,10 @@ test('a feature gate, the history and the registries restart the members that us
 });
 
 test("a member's record does not contain the password of a proxy", () => {
-  const plan = { ...LAB, registries: { httpsProxy: 'http://ada:secret@proxy.example:3128' } };
-  const text = JSON.stringify([...startedWith(plan)]);
-  assert.match(text, /proxy\.example/);
-  assert.doesNotMatch(text, /secret/);
+  for (const login of ['http://ada:secret', 'ada:secret', 'http://ada:a/secret@"secret']) {
+    const plan = { ...LAB, registries: { httpsProxy: `${login}@proxy.example:3128` } };
+    const text = JSON.stringify([...startedWith(plan)]);
+    assert.match(text, /proxy\.example/);
+    assert.doesNotMatch(text, /secret/);
+  }
 });

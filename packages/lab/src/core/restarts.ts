@@ -9,6 +9,7 @@ import { componentMounts } from './component-files.ts';
 import { describeLab } from './description.ts';
 import { memberCommand } from './member-command.ts';
 import { type LabPlan, type MemberPlan, membersOf } from './plan.ts';
+import { withoutCredentials } from './proxies.ts';
 import { clocksOfLab } from './timings.ts';
 import { SETTING_LIST } from './up-settings.ts';
 
@@ -66,7 +67,7 @@ function inputsOf(plan: LabPlan, { kind, published, node = {} }: MemberPlan): Va
   // A lab gets slower timings when it grows, and the nodes and the control plane have to agree on them.
   const timings = { timings: clocksOfLab(plan).nodeLease };
   // A proxy's password is left out, because others can read a container's labels.
-  const registries = JSON.stringify(plan.registries ?? {}).replaceAll(/\/\/[^/"]*@/g, '//');
+  const registries = JSON.stringify(withoutCredentials(plan.registries ?? {}));
   const files = { mounts: componentMounts(plan, kind) };
 
   switch (kind) {
