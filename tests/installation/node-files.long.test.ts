@@ -112,6 +112,7 @@ suite("a node's files with the docker driver", { skip, timeout: 3_600_000 }, () 
 
   test("the new image's programs replace the old ones, and other edits stay", async () => {
     assert.equal(await onNode(`cat ${UPDATED}`), await readFile(UPDATED.replace('/kubelab', ROOT), 'utf8'));
+    assert.equal(await onNode(`tail -n 1 /var/backups/kubelab${UPDATED}`), '# edited\n');
     assert.equal(await onNode(`tail -q -n 1 ${UNCHANGED} /etc/passwd notes`), '# edited\n'.repeat(3));
   });
 

@@ -49,7 +49,7 @@ export interface Files {
 
 export interface Volumes extends Files, AsyncDisposable {
   /** Treats `root` as the root directory, and reads only this folder of it. */
-  below(root: string, folder: string): Files;
+  below(root: string, ...folders: string[]): Files;
   remove(paths: readonly string[]): Promise<unknown>;
   /** Runs a shell script that sees the volumes. */
   run(script: string, input?: string): Promise<string>;

@@ -14,7 +14,7 @@ import {
   rootOf,
 } from './container-files.ts';
 import { NO_SUCH_OBJECT } from './engine.ts';
-import { pathOf, type TarEntry } from './filter-tar.ts';
+import { pathOf, type TarEntry, type TarFile } from './filter-tar.ts';
 import { recoverHiddenFiles } from './hidden-files.ts';
 
 /** The compile caches belong to the old image's code, and the engine mounts the others. */
@@ -26,6 +26,8 @@ const NEVER_COPIED = [
   '/etc/hosts',
   '/etc/resolv.conf',
 ];
+/** Where a modified program is kept, under its whole path, if the new image replaces it. */
+export const REPLACED = '/var/backups/kubelab';
 const PROGRAM_PATH = /^\/(usr|s?bin|lib\w*|kubelab|opt\/kubelab)(\/|$)/;
 
 /**
@@ -45,8 +47,8 @@ export class HidingMountError extends Error {}
 
 /**
  * Copies added and modified files with their owners, modes and links, and checks that they have arrived.
- * Neither container may be running. Returns the modified programs that were left out, because the new image
- * has another version of them.
+ * Neither container may be running. Returns the modified programs that were copied to `REPLACED` instead,
+ * because the new image has another version of them.
  */
 export async function copyChanges(from: Container, to: Container): Promise<string[]> {
   const allChanges = await changesOf(from);
@@ -103,9 +105,24 @@ export async function copyChanges(from: Container, to: Container): Promise<strin
   }
 
   await recoverHiddenFiles(from, to, allChanges, [...files.values()]);
-  return [...files.values()]
-    .filter((file) => updated.has(file.path) && !file.isFolder)
-    .map(({ path }) => path);
+
+  const replaced = [...files.values()].filter((file) => updated.has(file.path) && !file.isFolder);
+  if (replaced.length > 0) await copyReplaced(from, to, replaced);
+  return replaced.map(({ path }) => path);
+}
+
+async function copyReplaced(from: Container, to: Container, files: readonly TarFile[]): Promise<void> {
+  await using volumes = await openVolumes(
+    to,
+    to.mounts.filter((mount) => mount === mountOf(to, REPLACED)),
+  );
+  const aside = volumes.below(REPLACED, ...new Set(files.map(({ path }) => `/${path.split('/')[1]}`)));
+  const keys = new Set(files.map(({ key }) => key));
+  const canLink = ({ linkedKey }: TarEntry) => linkedKey === undefined || keys.has(linkedKey);
+
+  await volumes.run(`mkdir -p -m 700 ${REPLACED}`);
+  await copyEntries(rootOf(from), aside, (entry) => keys.has(entry.key) && canLink(entry));
+  await finishCopy(rootOf(from), aside, files, canLink);
 }
 
 /** Returns the paths at which the new image has something other than the old one. */

@@ -17,7 +17,7 @@ import {
   mountOf,
   shortList,
 } from './container-files.ts';
-import { copyChanges, HidingMountError } from './copy-changes.ts';
+import { copyChanges, HidingMountError, REPLACED } from './copy-changes.ts';
 import { docker } from './engine.ts';
 
 /**
@@ -65,7 +65,7 @@ export async function replaceNode(name: string, create: (name: string) => Promis
 
   if (leftOut.length > 0)
     process.stderr.write(
-      `warning: ${name}: your changes to ${shortList(leftOut)} were not kept, because the new image has a different version\n`,
+      `${name}: the new image has another version of ${shortList(leftOut)}, so yours is now in ${REPLACED}\n`,
     );
 }
 
