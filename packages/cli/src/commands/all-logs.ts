@@ -32,22 +32,32 @@ interface PodLine extends LogLine {
 /** How often to check for new pods while following logs. */
 const POLL_MS = 2000;
 
-/** Prints the logs of all matching pods in order of time, including pods that are already removed. */
-export async function printAllLogs(lab: OpenLab, options: AllLogsOptions): Promise<void> {
+/**
+ * Prints the logs of all matching pods in order of time, including pods that are already removed. Returns
+ * false if some could not be read.
+ */
+export async function printAllLogs(lab: OpenLab, options: AllLogsOptions): Promise<boolean> {
   using client = await adminClient(lab);
+  let isComplete = true;
+  const fail = (problem: string) => {
+    isComplete = false;
+    warn(problem);
+  };
+
   const startedAt = new Date().toISOString();
   const runs = await runsOf(client, options);
   const past = [
     ...runs.flatMap((run) => [
-      ...(run.restarts > 0 ? [linesOf(lab, run, { previous: 'true', ...since(options) })] : []),
-      linesOf(lab, run, since(options)),
+      ...(run.restarts > 0 ? [linesOf(lab, run, { previous: 'true', ...since(options) }, fail)] : []),
+      linesOf(lab, run, since(options), fail),
     ]),
-    ...(await removedLogs(lab, client, options)),
+    ...(await removedLogs(lab, client, options, fail)),
   ];
   // With --follow, skip lines logged at or after `startedAt`, because `followAll` prints them.
   const isOver = (line: LogLine) => options.follow && !isBefore(line, { time: startedAt, text: '' });
   for await (const line of mergeByTime(past)) if (!isOver(line)) print(line);
   if (options.follow) await followAll(lab, client, options, startedAt);
+  return isComplete;
 }
 
 interface Run {
@@ -91,13 +101,18 @@ async function* openLines(lab: OpenLab, run: Run, query: Record<string, string>)
     yield { ...parseLine(line), from: `${namespace}/${pod} ${container}` };
 }
 
-async function* linesOf(lab: OpenLab, run: Run, query: Record<string, string>): AsyncGenerator<PodLine> {
+async function* linesOf(
+  lab: OpenLab,
+  run: Run,
+  query: Record<string, string>,
+  fail = warn,
+): AsyncGenerator<PodLine> {
   const { namespace, pod, container } = run;
   try {
     yield* openLines(lab, run, query);
   } catch (error) {
     // The previous run's log may already have been removed, so only errors for the current run are shown.
-    if (query['previous'] === undefined) warn(`${namespace}/${pod} ${container}: ${errorMessage(error)}`);
+    if (query['previous'] === undefined) fail(`${namespace}/${pod} ${container}: ${errorMessage(error)}`);
   }
 }
 
@@ -106,6 +121,7 @@ async function removedLogs(
   lab: OpenLab,
   client: KubeClient,
   { selector, namespace, sinceMs }: AllLogsOptions,
+  fail: (problem: string) => void,
 ): Promise<AsyncIterable<PodLine>[]> {
   const matcher = parseLabelSelector(selector);
   const { items } = await client.list(Node);
@@ -117,7 +133,7 @@ async function removedLogs(
         .filter(({ pod }) => (namespace ?? pod.namespace) === pod.namespace && matcher.matches(pod.labels))
         .map((log) => keptLines(lab, `${folder}removed-pods/${encodeURI(log.path)}`, log, sinceMs));
     } catch (error) {
-      warn(`cannot read the logs stored on ${name}: ${errorMessage(error)}`);
+      fail(`cannot read the logs stored on ${name}: ${errorMessage(error)}`);
       return [];
     }
   });

@@ -26,8 +26,7 @@ export const logs = defineCommand({
       const { selector, namespace, since, follow } = flags;
       const sinceMs = since === undefined ? undefined : Date.now() - since;
       endWithReader();
-      await printAllLogs(lab, { selector, namespace, sinceMs, follow });
-      return 0;
+      return (await printAllLogs(lab, { selector, namespace, sinceMs, follow })) ? 0 : 1;
     }
     if (name === undefined)
       throw new UsageError('an argument is missing', 'specify a node or component, or --all for all pods');
