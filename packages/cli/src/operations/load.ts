@@ -12,6 +12,7 @@ import { UsageError } from '@kubelab/component-base';
 import { errorMessage, expecting, harmless } from '@kubelab/component-base/errors';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import type { OpenLab } from '@kubelab/lab';
+import { findEngine } from '@kubelab/lab/docker';
 import { ImageStore, readArchive, withTag } from '@kubelab/lab/images';
 import { describeLab, KUBELET_DIR, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { run } from '@kubelab/lab/processes';
@@ -69,10 +70,7 @@ async function load(
   const overridesHost = asked === undefined && describeLab(lab.plan).hasContainers;
   // Only add the image to the lab's image store if all nodes should get it, because every node can pull from that store.
   if (nodes === undefined)
-    await new ImageStore(lab.folder.images).add(
-      archive,
-      overridesHost ? await idsOnHost(names, report) : undefined,
-    );
+    await new ImageStore(lab.folder.images).add(archive, overridesHost ? await idsOnHost(names) : undefined);
   await loadIntoNodes(lab, { path: archive.path, names }, nodes, report);
   return names;
 }
@@ -88,7 +86,7 @@ async function removeAbandonedScratch(): Promise<void> {
 }
 
 /** Returns the IDs of the images that have these names in the host's engine, if there is one. */
-async function idsOnHost(names: readonly string[], report: Reporter): Promise<Map<string, string>> {
+async function idsOnHost(names: readonly string[]): Promise<Map<string, string>> {
   const ids = new Map<string, string>();
   for (const name of names) {
     try {
@@ -101,10 +99,14 @@ async function idsOnHost(names: readonly string[], report: Reporter): Promise<Ma
       ids.set(name, id.trim().replace(/^(sha256:)?/, 'sha256:'));
     } catch (error) {
       const why = errorMessage(error);
-      if (/no such (image|object)|not known/i.test(why)) continue;
-      if (!/ENOENT|connect/i.test(why))
-        report.warn(`If the host's container engine also has ${name}, nodes may use that copy (${why})`);
-      break;
+      if (/no such (image|object)|not known|invalid reference/i.test(why)) continue;
+
+      const hasEngine = !/ENOENT|connect/i.test(why) && /^(running|waking)$/.test((await findEngine()).state);
+      if (!hasEngine) break;
+      throw new Error(
+        `cannot check whether the host's engine has another ${name}, which nodes would prefer: ${why}`,
+        { cause: error },
+      );
     }
   }
   return ids;
