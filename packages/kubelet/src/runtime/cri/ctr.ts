@@ -1,7 +1,7 @@
 /** Uses containerd's `ctr` for what CRI lacks, such as image archives, tags and pushes. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rmdir } from 'node:fs/promises';
+import { mkdir, mkdtemp, mkdtempDisposable, rmdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
@@ -88,11 +88,24 @@ export class Ctr {
   }
 
   async push(name: string, credentials: RegistryCredentials | undefined): Promise<void> {
-    const login =
-      credentials === undefined ? [] : ['--user', `${credentials.username}:${credentials.password}`];
+    const push = await this.#images('push');
     // As in Docker, a registry on this machine is accessed without TLS.
-    const isLocal = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:|\/)/.test(name);
-    await this.#run([...(await this.#images('push')), ...(isLocal ? ['--plain-http'] : []), ...login, name]);
+    const localHost = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?(?=\/)/.exec(name)?.[0];
+    if (localHost !== undefined) push.push('--plain-http');
+    if (credentials === undefined) return void (await this.#run([...push, name]));
+
+    const login = `${credentials.username}:${credentials.password}`;
+    if (localHost === undefined) return void (await this.#run([...push, '--user', login, name]));
+
+    // The lab's registry gets its password in a header, because other users of the host can read arguments.
+    await using hosts = await mkdtempDisposable(join(tmpdir(), 'kubelet-hosts-'));
+    const header = `authorization = "Basic ${Buffer.from(login).toString('base64')}"`;
+    await mkdir(join(hosts.path, localHost));
+    await writeFile(
+      join(hosts.path, localHost, 'hosts.toml'),
+      `[host."http://${localHost}".header]\n${header}\n`,
+    );
+    await this.#run([...push, '--hosts-dir', hosts.path, name]);
   }
 
   /** Writes an archive like `docker save`. `begin` returns the destination, and is only called if there is something to write. */
