@@ -4,7 +4,7 @@
  */
 import { deprecationOf } from './deprecated-versions.ts';
 import rows from './generated/resources.json' with { type: 'json' };
-import type { Conversion, KindRules } from './kind-rules.ts';
+import type { KindRules } from './kind-rules.ts';
 import { rulesOf } from './kinds/index.ts';
 import { groupVersion, type KubeObject, type ResourceType } from './meta.ts';
 
@@ -92,14 +92,6 @@ export function isPreview({ version }: Pick<ServedResource, 'version'>): boolean
   return /alpha|beta/.test(version);
 }
 
-/** Conversions for the versions whose fields differ from those of the storage version, keyed by `apiVersion/plural`. */
-export const conversions: Readonly<Record<string, Conversion>> = Object.fromEntries(
-  everyResource.flatMap(({ apiVersion, resource, rules }) => {
-    const conversion = rules.conversions?.[apiVersion];
-    return conversion === undefined ? [] : [[`${apiVersion}/${resource}`, conversion]];
-  }),
-);
-
 /** The resources that are served by default, in the version in which they are stored. */
 export const resources: readonly ServedResource[] = everyResource.filter(
   (resource) => !isPreview(resource) && resource.rules.conversions?.[resource.apiVersion] === undefined,
@@ -122,9 +114,4 @@ export function kindFor(apiVersion: string, kind: string): ServedResource | unde
 export function storageKey(resource: ServedResource, namespace: string | undefined, name: string): string {
   if (!resource.namespaced) return `${resource.storagePrefix}/${name}`;
   return `${resource.storagePrefix}/${namespace ?? ''}/${name}`;
-}
-
-/** Returns the etcd key prefix for all objects of a resource, optionally limited to one namespace. The prefix ends with `/`. */
-export function storageRange(resource: ServedResource, namespace?: string): string {
-  return namespace === undefined ? `${resource.storagePrefix}/` : `${resource.storagePrefix}/${namespace}/`;
 }

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey, KeyObject, webcrypto, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
+import { certificateRequestOfPem } from '@kubelab/api/x509';
 import type { Extension, JsonNameParams } from '@peculiar/x509';
 import { x509Library } from '@kubelab/api/x509';
 import { createAuthority, issueCertificate, privatePem } from './authority.ts';
-import { certificateRequestOf, createCertificateRequest, signCertificateRequest } from './requests.ts';
+import { createCertificateRequest, signCertificateRequest } from './requests.ts';
 
 const library = x509Library();
 const NOW_MS = Date.parse('2049-06-01T12:00:00Z');
@@ -70,8 +71,12 @@ test('a certificate request contains the requested names', async () => {
     ipAddresses: ['10.0.0.1'],
   };
   const { request } = await createCertificateRequest(wanted);
-  assert.deepEqual(certificateRequestOf(request), { ...wanted, emailAddresses: [], uris: [] });
-  assert.throws(() => certificateRequestOf(authority.cert), /must be CERTIFICATE REQUEST/);
+  assert.partialDeepStrictEqual(certificateRequestOfPem(request), {
+    ...wanted,
+    emailAddresses: [],
+    uris: [],
+  });
+  assert.throws(() => certificateRequestOfPem(authority.cert), /must be CERTIFICATE REQUEST/);
 });
 
 const EC = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
@@ -94,7 +99,7 @@ test("a signed certificate's subject matches the parsed CSR's exactly, even with
     ' ü\\',
   ]) {
     const request = await requestOf([{ O: [{ utf8String: text }] }, { CN: [{ utf8String: text }] }]);
-    const { commonName, organizations } = certificateRequestOf(request);
+    const { commonName, organizations } = certificateRequestOfPem(request);
     assert.deepEqual([commonName, organizations], [text, [text]]);
     const signed = new X509Certificate(await signCertificateRequest(authority, request, CLIENT));
     assert.deepEqual({ ...signed.toLegacyObject().subject }, { O: text, CN: text });
@@ -104,7 +109,7 @@ test("a signed certificate's subject matches the parsed CSR's exactly, even with
 test('a certificate request is neither approved nor signed if its organization has an unsupported ASN.1 string type', async () => {
   const numericString = `#120e${Buffer.from('system:masters').toString('hex')}`;
   const request = await requestOf([{ O: [numericString] }, { CN: ['a'] }]);
-  assert.throws(() => certificateRequestOf(request), /unsupported string type/);
+  assert.throws(() => certificateRequestOfPem(request), /unsupported string type/);
   await assert.rejects(signCertificateRequest(authority, request, CLIENT), /unsupported string type/);
 });
 

@@ -47,14 +47,6 @@ export function messageOfItem(item: Buffer): Buffer {
   return item.subarray(at + 1);
 }
 
-/** Encodes a list message from items that `encodeProtobuf` has already encoded. */
-export function encodeProtobufList(metadata: object, items: readonly Uint8Array[]): Buffer {
-  return written((writer) => {
-    for (const item of items.toReversed()) writeBytes(writer, ITEMS_FIELD, item);
-    writeFields(writer, LIST_MESSAGE, { metadata });
-  });
-}
-
 /** Encodes the start of a list body. Appending the items to it gives the complete body. */
 export function protobufListHead(type: Type, metadata: object, items: readonly Uint8Array[]): Buffer {
   const itemsLength = items.reduce((length, item) => length + item.length, 0);

@@ -10,7 +10,6 @@ import { anyObject, randomFrom } from '../testing/index.ts';
 import {
   encodeProtobuf,
   encodeProtobufItem,
-  encodeProtobufList,
   LIST_MESSAGE,
   messageOfItem,
   protobufBody,
@@ -120,10 +119,6 @@ test('a protobuf list assembled from separately encoded items equals the list en
       assert.deepEqual(
         Buffer.concat([protobufListHead(type, metadata, items), ...items]),
         protobufBody(type, encodeProtobuf('PodList', { metadata, items: pods })),
-      );
-      assert.deepEqual(
-        encodeProtobufList(metadata, items.map(messageOfItem)),
-        encodeProtobuf('PodList', { metadata, items: pods }),
       );
       assert.deepEqual(
         items.map(messageOfItem),

@@ -1,14 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { KubeObject } from '../meta.ts';
-import {
-  findResource,
-  kindFor,
-  resources,
-  type ServedResource,
-  storageKey,
-  storageRange,
-} from '../scheme.ts';
+import { findResource, kindFor, resources, type ServedResource, storageKey } from '../scheme.ts';
 import { aggregatedDiscovery, apiGroup, apiGroupList, apiResourceList, compareVersions } from './index.ts';
 
 interface Discovery {
@@ -170,13 +163,11 @@ describe('the scheme', () => {
       const resource = findResource(...gvr);
       assert.ok(resource);
       assert.equal(storageKey(resource, namespace, name), key);
-      assert.ok(key.startsWith(storageRange(resource, namespace)));
-      assert.ok(key.startsWith(storageRange(resource)));
     });
   }
 
   test('no two stored resources share a key prefix', () => {
-    const ranges = resources.filter((r) => r.isStored).map((r) => storageRange(r));
+    const ranges = resources.filter((r) => r.isStored).map((r) => `${r.storagePrefix}/`);
     for (const a of ranges)
       assert.deepEqual(
         ranges.filter((b) => b.startsWith(a)),

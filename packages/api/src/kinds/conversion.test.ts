@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KubeObject } from '../meta.ts';
-import { conversions } from '../scheme.ts';
+import { everyResource } from '../scheme.ts';
 
-const autoscalers = conversions['autoscaling/v1/horizontalpodautoscalers'];
-const events = conversions['events.k8s.io/v1/events'];
+const conversionOf = (version: string, plural: string) =>
+  everyResource.find(({ apiVersion, resource }) => apiVersion === version && resource === plural)?.rules
+    .conversions?.[version];
+const autoscalers = conversionOf('autoscaling/v1', 'horizontalpodautoscalers');
+const events = conversionOf('events.k8s.io/v1', 'events');
 assert.ok(autoscalers && events);
 
 const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value));

@@ -22,9 +22,11 @@ import type { Signal } from '../../../../kubelet/src/core/eviction-thresholds.ts
 import { storageProblem } from '../../../../kubelet/src/core/eviction-for-storage.ts';
 import { HollowRuntime } from '../../../../kubelet/src/runtime/hollow/hollow-runtime.ts';
 import { startTestKubelet, type TestKubelet, testPod } from '../../../../kubelet/src/testing/test-kubelet.ts';
-import { diagnose, explain, renderExplanation } from './explain.ts';
+import { diagnose, renderExplanation } from './explain.ts';
 import type { Facts } from './facts.ts';
 import { NODES, PODS } from './kinds.ts';
+
+const explain = (facts: Facts) => diagnose(facts).explanation;
 
 /** These tests use pods and events from a real kubelet. Cases that need containers or controllers are in tests/why/why.long.test.ts. */
 suite('explaining why a pod is not running', () => {

@@ -75,14 +75,6 @@ export function diagnose(facts: Facts): Diagnosis {
   return { outcome: found.outcome, summary: safe(found.summary), details, unread, explanation: undefined };
 }
 
-/**
- * Returns the object's explanation, or undefined if the object is healthy or was not examined. Use `diagnose` to distinguish these two
- * cases.
- */
-export function explain(facts: Facts): Explanation | undefined {
-  return diagnose(facts).explanation;
-}
-
 export function find(facts: Facts): Finding {
   const { object, subject, noController } = facts;
   const missing = unknown(`${title(facts)} does not exist.`, 'nothing');
