@@ -1,9 +1,10 @@
-import { constants, readFile, writeFile } from 'node:fs/promises';
+import { constants, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { formatResolvConf } from '@kubelab/api/pod-dns';
 import { type Clock, errorMessage, must } from '@kubelab/component-base';
 import { expecting } from '@kubelab/component-base/errors';
 import type { IpFamily } from '@kubelab/component-base/ip';
+import { readText } from '@kubelab/component-base/text';
 import { LABEL, podOf } from '../../core/names.ts';
 import { addressesOf as addressesOfSandbox } from '../../core/pod-status.ts';
 import {
@@ -234,7 +235,7 @@ interface EngineInfo {
 /** Reads a seccomp profile, because the engine needs its content instead of its path. */
 async function readProfile(path: string): Promise<string> {
   try {
-    return JSON.stringify(JSON.parse((await readFile(path, 'utf8')).replace(/^\uFEFF/, '')));
+    return JSON.stringify(JSON.parse(await readText(path)));
   } catch (error) {
     const message = `cannot load seccomp profile "${path}": ${errorMessage(error)}`;
     throw new RuntimeError('refused', message, { cause: error });
