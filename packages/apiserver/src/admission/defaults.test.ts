@@ -3,6 +3,7 @@ import { after, before, suite, test } from 'node:test';
 import { createCertificateRequest } from '@kubelab/pki/certificate-request';
 import { fileWith } from '../testing/files.ts';
 import { Harness, pod } from '../testing/harness.ts';
+import { readAdmissionConfiguration } from './read-configuration.ts';
 
 const NS = '/api/v1/namespaces/shop';
 const storageClass = (name: string, more: object = {}) => ({
@@ -190,6 +191,15 @@ plugins:
     (await api.ask(`POST ${NS}/services`, { body })).json.message,
     /Use of external IPs is denied/,
   );
+});
+
+test('a misspelled PodSecurity default is rejected, and an empty one is no default', () => {
+  const read = (defaults: object) => {
+    const plugins = [{ name: 'PodSecurity', configuration: { kind: 'PodSecurityConfiguration', defaults } }];
+    return readAdmissionConfiguration(fileWith({ kind: 'AdmissionConfiguration', plugins }));
+  };
+  assert.throws(() => read({ audit: 'Baseline' }), /invalid default "Baseline": must be one of privileged/);
+  assert.deepEqual(read({ enforce: '', warn: null }).podSecurity?.labels, {});
 });
 
 test('the owner reference and anti-affinity plugins take effect when they are enabled', async (t) => {

@@ -5,7 +5,7 @@ import { type WebhookCredentials, webhookCredentialsOf } from '../outbound/crede
 import { type EventLimit, eventLimitsOf } from './event-rate-limit.ts';
 import { type ImagePolicyConfig, imagePolicyConfigOf } from './image-policy-webhook.ts';
 import { type LimitedResource, limitedResourcesOf } from './limited-resources.ts';
-import type { PodSecurityDefaults } from './pod-security/policy.ts';
+import { type PodSecurityDefaults, policyOf } from './pod-security/policy.ts';
 import { type PodTolerationDefaults, podTolerationDefaultsOf } from './pod-toleration-restriction.ts';
 
 /** Per-plugin configuration from `--admission-control-config-file`. */
@@ -69,8 +69,14 @@ function podSecurityOf(value: unknown): PodSecurityDefaults {
   if (own?.kind !== 'PodSecurityConfiguration')
     throw new Error('PodSecurity: expected kind PodSecurityConfiguration');
   const labels = Object.fromEntries(
-    Object.entries(own.defaults ?? {}).map(([mode, level]) => [`pod-security.kubernetes.io/${mode}`, level]),
+    Object.entries(own.defaults ?? {})
+      .filter(([, level]) => Boolean(level))
+      .map(([mode, level]) => [`pod-security.kubernetes.io/${mode}`, level]),
   );
+  const [error] = policyOf(undefined, labels).errors;
+  if (error !== undefined)
+    throw new Error(`PodSecurity: invalid default ${JSON.stringify(error.badValue)}: ${error.detail}`);
+
   const { usernames = [], namespaces = [], runtimeClasses = [] } = own.exemptions ?? {};
   return { labels, exemptions: { usernames, namespaces, runtimeClasses } };
 }
