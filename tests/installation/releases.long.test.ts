@@ -3,10 +3,13 @@
  * in a hollow lab. `released-containers.long.test.ts` covers labs with containers.
  */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { after, before, suite, test, type TestContext } from 'node:test';
+import { LabFolder } from '@kubelab/lab';
 import { writeClaim } from '@kubelab/lab/folder';
 import { crashtest, create, operator, withoutKubectl } from '../crashtest/support.ts';
 import { execute, must, ROOT, TestLab } from '../support/lab.ts';
@@ -65,6 +68,19 @@ async function scale(lab: TestLab, replicas: number): Promise<void> {
     `--for=jsonpath={.status.readyReplicas}=${replicas}`,
     '--timeout=100s',
   ]);
+}
+
+/** Checks that the lab has what a new one has, although the first releases did not. */
+async function assertMigrated(lab: TestLab): Promise<void> {
+  const { plan } = (await new LabFolder(lab.name, lab.home).read()) ?? assert.fail('the lab has no state');
+  const [scheduler, balancer] = ['scheduler', 'lb'].map((name) =>
+    plan.members.find(({ kind }) => kind === name),
+  );
+  for (const port of [scheduler?.published.https, balancer?.published.metrics]) {
+    const socket = connect(port ?? assert.fail('a member lacks a port'), '127.0.0.1');
+    await once(socket, 'connect');
+    socket.destroy();
+  }
 }
 
 for (const [commit, formats] of Object.entries(RELEASES)) {
@@ -187,6 +203,7 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
       formatTest('lab', 'its lab starts, and keeps its data', async () => {
         await lab.ok(['start'], SLOW);
         await assertState(lab);
+        await assertMigrated(lab);
       });
 
       formatTest('save', 'its save is restored', async () => {
@@ -202,6 +219,7 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
         t.after(() => copy.remove());
         await copy.ok(['restore', fileOf('old.tar.gz')], SLOW);
         await assertState(copy);
+        await assertMigrated(copy);
       });
     });
 

@@ -5,6 +5,8 @@ export { lastFault, type LastFault, logFault, loggedFaults, loggedResets } from 
 export { withdrawClaim } from './folder/claims.ts';
 export { LabFolder, labHome, labNames, type LabState } from './folder/folder.ts';
 export { withRemovalLock } from './folder/locks.ts';
+export { readMigrated } from './folder/migrate.ts';
+export { migratePlan } from './migrations/index.ts';
 export * from './open.ts';
 export { inTurns, isOperation, markDown, operate, type Operation, OPERATIONS, setDown } from './operate.ts';
 export type { MemberLog, RunningLab, RunningMember, ShownMember, StoreAccess, Usage } from './running-lab.ts';

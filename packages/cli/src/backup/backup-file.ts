@@ -9,6 +9,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { attempt, harmless, naming } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
+import { migratePlan } from '@kubelab/lab';
 import { EXACT, HARMLESS } from '@kubelab/lab/folder';
 import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images';
 import {
@@ -101,7 +102,7 @@ export async function readHeader(path: string): Promise<BackupHeader> {
   if (header.version !== 1)
     throw new Error(`${path} has format version ${String(header.version)}, which needs a newer kubelab`);
   if (!isPlan(header.plan)) throw new Error(`${path} is damaged: the lab's configuration is missing`);
-  return header as BackupHeader;
+  return { ...(header as BackupHeader), plan: migratePlan(header.plan) };
 }
 
 async function readFirstEntry(path: string): Promise<string | undefined> {

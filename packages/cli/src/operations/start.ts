@@ -1,6 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
-import { inTurns, logFault, type MemberStatus, type OpenLab, operate, setDown } from '@kubelab/lab';
+import {
+  inTurns,
+  logFault,
+  type MemberStatus,
+  type OpenLab,
+  operate,
+  readMigrated,
+  requireMember,
+  setDown,
+} from '@kubelab/lab';
 import {
   canListen,
   certifyAddresses,
@@ -80,11 +89,12 @@ export async function startLab(lab: OpenLab, report: Reporter): Promise<StartedL
 /** Starts these members, or restarts them if their settings are outdated. Does not wait until they are ready. */
 export async function startMembers(
   opened: OpenLab,
-  members: readonly MemberPlan[],
+  chosen: readonly MemberPlan[],
   report = SILENT,
 ): Promise<void> {
   await awaitFinisher(opened.folder, report.info);
-  const lab = { ...opened, state: (await opened.folder.read()) ?? opened.state };
+  const lab = await withLatestState(opened);
+  const members = chosen.map(({ name }) => requireMember(lab.plan, name));
   // A lab that an earlier version created may lack certificates that this version needs.
   await completePki(lab);
   await using restart = new Restart(lab, await lab.driver.status(lab), members, report);
@@ -112,15 +122,20 @@ export async function bringUp(
   undo?: Undo,
 ): Promise<StartedLab> {
   using _umask = standardUmask();
-  const state = (await lab.folder.read()) ?? lab.state;
-  const open: OpenLab = { ...lab, state };
+  const open = await withLatestState(lab);
   // Rewrite the record that reserves the lab's ports and subnet. The record is stored in /tmp, so a reboot may have deleted it.
-  if (describeLab(state.plan).managesMembers) await writeClaim(claimOf(lab.folder.path, state.plan));
+  if (describeLab(open.plan).managesMembers) await writeClaim(claimOf(lab.folder.path, open.plan));
   const startMs = performance.now();
   const withoutPlugin = await (describeLab(open.plan).hasControlPlane
     ? startCluster(open, report, waitMs, undo)
     : startJoined(open));
   return { lab: open, tookMs: performance.now() - startMs, withoutPlugin };
+}
+
+/** Reads the lab again, and migrates it if an earlier version stored it. */
+async function withLatestState(lab: OpenLab): Promise<OpenLab> {
+  const state = await readMigrated(lab.folder);
+  return state === undefined ? lab : { ...lab, state, plan: state.plan };
 }
 
 /** Starts the cluster, and returns the nodes that lack a CNI plugin. */

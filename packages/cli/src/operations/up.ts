@@ -1,7 +1,15 @@
 import { join } from 'node:path';
 import { errorMessage, harmless } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
-import { inTurns, LabFolder, logFault, type OpenLab, openCompose, openFolder } from '@kubelab/lab';
+import {
+  inTurns,
+  LabFolder,
+  logFault,
+  type OpenLab,
+  openCompose,
+  openFolder,
+  readMigrated,
+} from '@kubelab/lab';
 import { claimPlan, hostPorts, takeCreationLock } from '@kubelab/lab/folder';
 import {
   type Allocator,
@@ -74,9 +82,10 @@ export async function upLab(options: UpOptions, report: Reporter): Promise<Start
   const folder = new LabFolder(options.name);
   await using _lock = options.hasLock === true ? undefined : await takeCreationLock(folder, report.info);
   await awaitFinisher(folder, report.info);
-  const state = await folder.read();
-  const { request, ...found } = await resolveRequest(options, state?.plan, report);
+  const { request, ...found } = await resolveRequest(options, (await folder.read())?.plan, report);
   await folder.requireOwn();
+  // Migrate first, so that undoing a change does not bring back the old form.
+  const state = await readMigrated(folder);
   if (
     state === undefined &&
     (await openCompose(folder.name).catch(harmless('only a notice depends on it'))) !== undefined

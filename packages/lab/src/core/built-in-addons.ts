@@ -1,5 +1,5 @@
 /** The built-in add-ons that `up --addons` turns on and off. Pure. */
-import type { KindAddons } from './kind-addons.ts';
+import { hasKindObjects, type KindAddons } from './kind-addons.ts';
 
 export const ADDON_NAMES = ['load-balancer', 'ingress', 'gateway-api', 'metrics', 'storage'] as const;
 export type AddonName = (typeof ADDON_NAMES)[number];
@@ -15,8 +15,7 @@ export function hasAddon(
   if (name === 'storage') return chosen ?? true;
   // The ingress controller serves the Gateways.
   if (name === 'gateway-api') return chosen !== false && hasAddon(lab, 'ingress');
-  // Kind clusters from earlier versions list their extras in `kindAddons`.
-  return chosen ?? lab.kindAddons?.includes(name) ?? true;
+  return chosen ?? !hasKindObjects(lab);
 }
 
 /** Reports whether the user has turned off the ingress controller or its Gateway API, whose objects then have to be removed. */

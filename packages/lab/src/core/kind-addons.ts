@@ -9,12 +9,10 @@ export const KIND_WORKLOADS = ['coredns', 'kube-proxy', 'kindnet'] as const;
 export const KIND_EXTRAS = ['ingress', 'load-balancer', 'metrics'] as const;
 
 export type KindWorkload = (typeof KIND_WORKLOADS)[number];
-export type KindExtra = (typeof KIND_EXTRAS)[number];
-export type KindAddon = KindExtra | KindWorkload;
 
 export interface KindAddons {
   /** Absent in labs created by `kubelab up`, and in kind clusters created by earlier versions. */
-  readonly kindAddons?: readonly KindAddon[] | undefined;
+  readonly kindAddons?: readonly KindWorkload[] | undefined;
 }
 
 /** Whether the lab contains the objects that a cluster created by the kind tool has, instead of kubelab's default objects. */

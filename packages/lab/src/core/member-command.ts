@@ -168,15 +168,10 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
   });
 }
 
-/**
- * Returns the flags for a member's metrics endpoint. Returns no flags if the plan has no metrics port for the member, as in labs created by
- * an earlier kubelab version.
- */
+/** Returns the flags for a member's metrics endpoint. */
 function metricsPort(plan: LabPlan, member: MemberPlan): Readonly<Record<string, string | undefined>> {
-  const port = member.ports.metrics;
-  if (port === undefined) return {};
   return {
-    'metrics-bind-address': `${listenHost(member)}:${port}`,
+    'metrics-bind-address': `${listenHost(member)}:${member.ports.metrics}`,
     'metrics-access-servers': apiServers(plan, 'rest', 'https://'),
   };
 }
@@ -200,7 +195,7 @@ function lbFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): st
     backends: apiServers(plan, 'rest'),
     forward: forward.length === 0 ? undefined : forward.join(','),
     ...metricsPort(plan, member),
-    'pki-dir': member.ports.metrics === undefined ? undefined : `${config}/pki`,
+    'pki-dir': `${config}/pki`,
   });
 }
 
@@ -215,10 +210,7 @@ function apiAddresses({ listen, members }: LabPlan, port: number | undefined): r
   return listen.address === '0.0.0.0' && isTaken ? listen.names : [listen.address];
 }
 
-/**
- * Returns the load balancer's forwarding rules from its Ingress ports to all nodes. A lab that an earlier kubelab version created has no
- * Ingress ports.
- */
+/** Returns the load balancer's forwarding rules from its Ingress ports, if it publishes any, to all nodes. */
 function ingressForwards(plan: LabPlan, balancer: MemberPlan): string[] {
   const nodes = membersOf(plan, 'node');
   return (['web', 'webTls'] as const).flatMap((port) => {
@@ -258,12 +250,9 @@ function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own:
   });
 }
 
-/**
- * Returns the flags for the health and metrics port. The port is 0 if the lab was created by an older kubelab version that did not assign
- * one.
- */
+/** Returns the flags for the health and metrics port. */
 function servingPort(member: MemberPlan) {
-  return { 'bind-address': listenHost(member), 'secure-port': member.ports.https ?? 0 };
+  return { 'bind-address': listenHost(member), 'secure-port': member.ports.https };
 }
 
 function schedulerFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {

@@ -10,6 +10,7 @@ import { removeTree } from '@kubelab/component-base/remove-tree';
 import { COMPOSE_LAB, type LabPlan } from '../core/plan.ts';
 import type { StartedWith } from '../core/restarts.ts';
 import { hasCode } from '../files.ts';
+import { migratePlan, MIGRATIONS } from '../migrations/index.ts';
 import { takeBriefLock } from './locks.ts';
 
 const STATE_FILE = 'lab.json';
@@ -50,6 +51,8 @@ const UNUSABLE = { 'a comma': /,/, 'a colon': /:/, 'a backslash': /\\/, 'a contr
 /** The state of a lab that is kept between commands. */
 export interface LabState {
   readonly version: 1;
+  /** How many of the `MIGRATIONS` the lab has had. `create` assumes all of them, and `read` assumes none. */
+  readonly migrations?: number;
   readonly plan: LabPlan;
   /** Members that were stopped or killed on request. They stay down until they are started. */
   readonly down: readonly string[];
@@ -142,7 +145,7 @@ export class LabFolder {
     await makeFolder(this.path, { mode: 0o700 });
     await this.#removeScraps();
     // The state is written first, because it marks the folder as a lab's.
-    await this.write(state);
+    await this.write({ migrations: MIGRATIONS.length, ...state });
     for (const folder of ['logs', 'members', 'data', 'images']) {
       await mkdir(join(this.path, folder), { recursive: true, mode: 0o700 });
     }
@@ -163,20 +166,21 @@ export class LabFolder {
     for (const entry of (await readdir(this.path)).filter(isScrap)) await removeTree(join(this.path, entry));
   }
 
-  /** Returns undefined if there is no such lab. Throws if the state file is damaged or has an unknown version. */
+  /** Returns undefined if there is no such lab. Throws if the state file is damaged or from a newer version. */
   async read(): Promise<LabState | undefined> {
     const text = await this.#readText(STATE_FILE);
     if (text === undefined) return undefined;
     const state = parseState(text);
+    const { version = 1, migrations = 0 } = state ?? attempt(() => JSON.parse(text) as Versions | null) ?? {};
+    if (version > 1 || migrations > MIGRATIONS.length)
+      throw new Error(`lab "${this.name}" is from a newer version of kubelab: update kubelab to use it`);
     if (state?.isRestoring === true)
       throw new Error(
         `lab "${this.name}" is not completely restored: repeat "kubelab restore", or run "kubelab down --name ${this.name}"`,
       );
     if (state !== undefined) return state;
     const path = join(this.path, STATE_FILE);
-    throw new Error(
-      `${path} is damaged or from another version of kubelab: run "kubelab down --name ${this.name}" and create the lab again`,
-    );
+    throw new Error(`${path} is damaged: run "kubelab down --name ${this.name}" and create the lab again`);
   }
 
   /** Returns a string that changes whenever the state is written. It is much cheaper than reading the state. */
@@ -252,11 +256,17 @@ function isScrap(entry: string): boolean {
   return SCRAPS.includes(target) || (target !== entry && OWN_ENTRIES.includes(target));
 }
 
+interface Versions {
+  readonly version?: number;
+  readonly migrations?: number;
+}
+
 function parseState(text: string): LabState | undefined {
   const state = attempt(() => JSON.parse(text) as Partial<LabState> | null);
-  return state?.version === 1 && state.plan !== undefined && Array.isArray(state.down)
-    ? (state as LabState)
-    : undefined;
+  if (state?.version !== 1 || !state.plan || !Array.isArray(state.down)) return undefined;
+
+  const { migrations = 0 } = state;
+  return { ...(state as LabState), migrations, plan: migratePlan(state.plan, migrations) };
 }
 
 export function labHome(env: NodeJS.ProcessEnv = process.env): string {

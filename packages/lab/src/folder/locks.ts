@@ -7,7 +7,7 @@ import { startTimeOf } from '../processes/start-time.ts';
 import { claimsPathOf } from './claims.ts';
 
 type Activity = 'creating' | 'removing' | BriefActivity;
-type BriefActivity = 'writing-state' | 'starting-supervisor' | 'changing-containers';
+type BriefActivity = 'writing-state' | 'migrating' | 'starting-supervisor' | 'changing-containers';
 
 /** Commands continue without a lock after these errors, so that a lab can be removed from a full disk. */
 const ifUnwritable = expecting('ENOSPC', 'EDQUOT', 'EROFS', 'EACCES');

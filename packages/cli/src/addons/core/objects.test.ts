@@ -70,10 +70,6 @@ test('add-ons such as ingress need KUBELAB_KIND_EXTRAS, except in kind clusters 
   assert.deepEqual(flagsOf(planned({}, 'ingress, load-balancer,metrics')), [...kind, ...extras].toSorted());
   assert.ok(flagsOf(planned({}, 'ingress')).includes('--load-balancer=false'));
   assert.deepEqual(flagsOf(planned({ kindAddons: undefined })), extras);
-  assert.deepEqual(
-    flagsOf(planned({ kindAddons: ['ingress', 'load-balancer', 'metrics'] })),
-    [...kind, ...extras].toSorted(),
-  );
   assert.throws(() => planned({}, 'dns'), /invalid KUBELAB_KIND_EXTRAS "dns": use any of ingress, /);
 });
 

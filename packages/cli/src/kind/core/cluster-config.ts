@@ -6,7 +6,7 @@ import {
   workTogether,
   KIND_EXTRAS,
   KIND_WORKLOADS,
-  type KindAddon,
+  type KindWorkload,
   type LabConfig,
   type NodeSettings,
   SETTINGS,
@@ -116,7 +116,7 @@ function extrasOf(env: NodeJS.ProcessEnv): LabConfig['addons'] {
   return Object.fromEntries(extras);
 }
 
-function workloadsOf({ skippedPhases = [], cni }: LabConfig): KindAddon[] {
+function workloadsOf({ skippedPhases = [], cni }: LabConfig): KindWorkload[] {
   const isSkipped = (name: string) =>
     skippedPhases.includes('addon') || skippedPhases.includes(`addon/${name}`);
   return KIND_WORKLOADS.filter((name) => (name === 'kindnet' ? cni !== 'none' : !isSkipped(name)));

@@ -1,0 +1,12 @@
+import type { LabPlan } from '../core/plan.ts';
+import { kindExtras } from './kind-extras.ts';
+import type { Migration } from './migration.ts';
+import { missingPorts } from './missing-ports.ts';
+
+/** `lab.json` records how many of these steps a lab has had, so only ever append to the list. */
+export const MIGRATIONS: readonly Migration[] = [kindExtras, missingPorts];
+
+/** Applies the pure steps after the first `applied` ones to a stored plan. */
+export function migratePlan(stored: LabPlan, applied = 0): LabPlan {
+  return MIGRATIONS.slice(applied).reduce((plan, { onRead }) => onRead?.(plan) ?? plan, stored);
+}
