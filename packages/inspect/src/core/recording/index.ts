@@ -1,5 +1,5 @@
 export { answerFrom, refusal } from './answer.ts';
-export { Cleaner, LEFT_OUT } from './clean.ts';
+export { Cleaner } from './clean.ts';
 export { deltaOf, type Fields, isFields, withDelta } from './delta.ts';
 export { differences, pathText } from './differences.ts';
 export * from './format.ts';
