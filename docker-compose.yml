@@ -376,7 +376,6 @@ services:
       https_proxy: null
       NO_PROXY: null
       no_proxy: null
-      KUBELAB_KUBELET_LOST_PATH_WARNING: which is lost when Compose replaces the node. Use a folder below /data, /mnt or /var
     command:
       - node
       - --name=node-1
@@ -457,7 +456,6 @@ services:
       https_proxy: null
       NO_PROXY: null
       no_proxy: null
-      KUBELAB_KUBELET_LOST_PATH_WARNING: which is lost when Compose replaces the node. Use a folder below /data, /mnt or /var
     command:
       - node
       - --name=node-2
@@ -538,7 +536,6 @@ services:
       https_proxy: null
       NO_PROXY: null
       no_proxy: null
-      KUBELAB_KUBELET_LOST_PATH_WARNING: which is lost when Compose replaces the node. Use a folder below /data, /mnt or /var
     command:
       - node
       - --name=node-3

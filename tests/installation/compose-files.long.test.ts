@@ -97,26 +97,20 @@ suite("a node's files with Compose", { skip, timeout: 3_600_000 }, () => {
     await checkFiles();
   });
 
-  test('only a volume that can write to a path that is not kept gets a Warning event', async () => {
-    const volumes = ['lost', 'read'].map((name) => ({ name, hostPath: { path: `/opt/${name}` } }));
-    const volumeMounts = volumes.map(({ name }) => ({
-      name,
-      mountPath: `/${name}`,
-      readOnly: name === 'read',
-    }));
-    const writer = object('v1', 'Pod', 'writer', { spec: podSpec({ volumeMounts }, { volumes }) });
-    await tools.kubectl(['create', '-f-'], JSON.stringify(writer));
+  test('a hostPath volume outside the kept folders outlasts "docker compose down"', async () => {
+    const volumes = [{ name: 'own', hostPath: { path: '/pv/own' } }];
+    const spec = podSpec(
+      { volumeMounts: [{ name: 'own', mountPath: '/own' }] },
+      { volumes, nodeName: 'node-2' },
+    );
+    await tools.kubectl(['create', '-f-'], JSON.stringify(object('v1', 'Pod', 'writer', { spec })));
     await tools.kubectl(['wait', 'pod/writer', '--for=condition=Ready', '--timeout=120s']);
+    await tools.kubectl(['exec', 'writer', '--', 'sh', '-c', 'echo kept >/own/file']);
 
-    const list = ['get', 'events', '--field-selector=reason=HostPathNotKept,type=Warning'];
-    const messages = await eventually(
-      'the event is recorded',
-      async () => (await tools.kubectl([...list, '-o=jsonpath={.items[*].message}'])) || undefined,
-      30_000,
-    );
-    assert.equal(
-      messages,
-      'Volume "lost" writes to /opt/lost, which is lost when Compose replaces the node. Use a folder below /data, /mnt or /var',
-    );
+    await run([...COMPOSE, 'down']);
+    await run([...COMPOSE, 'up', '--detach']);
+    const read = () => tools.kubectl(['exec', 'writer', '--', 'cat', '/own/file']);
+    assert.equal(await eventually('the pod runs again', read, 120_000), 'kept\n');
+    assert.equal(await onNode2('cat /pv/own/file'), 'kept\n');
   });
 });

@@ -8,7 +8,7 @@ import { after, before, suite, test } from 'node:test';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { importCopiedBase } from '../../images/base.ts';
 import { docker } from '../../packages/lab/src/drivers/docker/engine.ts';
-import { saveFiles } from '../../packages/lab/src/saves/claim-files.ts';
+import { copyData } from '../../packages/lab/src/saves/copy-data.ts';
 import { unpack } from '../../packages/lab/src/drivers/volume-archive.ts';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { execute, ownName, ROOT } from '../support/lab.ts';
@@ -64,13 +64,13 @@ suite("the base image from the machine's programs", { skip, timeout: 900_000 }, 
     await inside(
       'mkdir -p /volumes/pvc-1; cd /volumes/pvc-1; echo a >rows; ln -s rows soft; chown -h 7:8 soft',
     );
-    const saved = await saveFiles([place], folder);
+    const saved = await copyData([place], [], folder);
 
     await inside('echo b >>/volumes/pvc-1/rows');
-    assert.notDeepEqual(await saveFiles([place], mkdtempSync(join(folder, 'changed-'))), saved);
+    assert.notDeepEqual(await copyData([place], [], mkdtempSync(join(folder, 'changed-'))), saved);
 
     await inside('rm -r --one-file-system /volumes');
     await unpack(place, [], join(folder, 'node.tar'));
-    assert.deepEqual(await saveFiles([place], mkdtempSync(join(folder, 'restored-'))), saved);
+    assert.deepEqual(await copyData([place], [], mkdtempSync(join(folder, 'restored-'))), saved);
   });
 });

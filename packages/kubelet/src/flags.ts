@@ -301,10 +301,11 @@ export const kubeletFlags = {
     description:
       "let pods mount the sockets and folders of container runtimes; set it only if the host's engine is not at these paths",
   },
-  'lost-path-warning': {
-    type: 'string',
+  'temporary-root': {
+    type: 'boolean',
+    default: false,
     description:
-      "text that is appended to the HostPathNotKept event; set it if the node's root file system is temporary",
+      "store the data of hostPath and local volumes in --root-dir if it is on the node's root file system, which may be replaced",
   },
   'plugin-dir': {
     type: 'string',

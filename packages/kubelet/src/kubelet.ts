@@ -29,6 +29,7 @@ import { PodManager } from './pods/pod-manager.ts';
 import { Prober } from './pods/prober.ts';
 import { StatusWriter } from './pods/status-writer.ts';
 import { UserNamespaces } from './pods/user-namespaces.ts';
+import { HostData } from './volumes/host-data.ts';
 import { nodeVolumes } from './volumes/node-volumes.ts';
 import type { VolumeManager } from './volumes/volume-manager.ts';
 
@@ -74,7 +75,8 @@ export function createKubelet(options: KubeletOptions): Kubelet {
         ? undefined
         : new CredentialProviders(providerFile, flags['image-credential-provider-bin-dir'] ?? '', clock),
   });
-  const volumes = nodeVolumes({ ...context, objects, tokens, images, parts });
+  const hostData = runtime.isHollow ? undefined : new HostData(flags['root-dir'], flags['temporary-root']);
+  const volumes = nodeVolumes({ ...context, hostData, objects, tokens, images, parts });
   const cgroups = podCgroups(context);
   const userNamespaces = new UserNamespaces(flags['root-dir']);
 
@@ -106,6 +108,7 @@ export function createKubelet(options: KubeletOptions): Kubelet {
     await partsLoaded;
     // 1. The container runtime and static pods, which work without an API server.
     const loops = [pods.run(signal)];
+    if (hostData !== undefined) loops.push(hostData.run(context, signal));
     for (const part of parts) await part.start?.(signal);
     await watchManifests({ ...context, headers, onPods: pods.setStaticPods.bind(pods) }, signal);
     for (const part of [...caretakers, ...parts]) if (part.run !== undefined) loops.push(part.run(signal));

@@ -14,13 +14,22 @@ export type { OpenLab };
  */
 export async function openLab(name: string): Promise<OpenLab> {
   const folder = new LabFolder(name);
-  const state = await folder.read();
+  const state = await readRestored(folder);
   return (state === undefined ? await openCompose(name) : undefined) ?? withDriver(folder, state);
 }
 
 /** Opens the lab stored in `folder`, which does not have to be in the current kubelab home folder. */
 export async function openFolder(folder: LabFolder): Promise<OpenLab> {
-  return withDriver(folder, await folder.read());
+  return withDriver(folder, await readRestored(folder));
+}
+
+/** Only the supervisor may use a lab that is being restored, because it runs the nodes that receive the data. */
+async function readRestored(folder: LabFolder): Promise<LabState | undefined> {
+  const state = await folder.read();
+  if (state?.isRestoring !== true) return state;
+  throw new Error(
+    `lab "${folder.name}" is not completely restored: repeat "kubelab restore", or run "kubelab down --name ${folder.name}"`,
+  );
 }
 
 /** Opens the Compose lab of the current folder. Returns undefined if there is none, or if `name` is not the Compose lab's name. */

@@ -116,6 +116,8 @@ export function kubeletSettings(
       words['dns-forwarder'] = dnsForwarder(flags, nodeIp);
     }
     words['private-runtime'] = true;
+    // A node without a parent cgroup is a container, which the engine or Compose may replace.
+    words['temporary-root'] = flags['cgroup-parent'] === undefined || undefined;
     // In a lab, the container runtime manages cgroups itself.
     words['cgroup-root'] = flags['cgroup-parent'] ?? '/';
     words['missing-cgroup-controllers'] = missingControllers.join(',') || undefined;

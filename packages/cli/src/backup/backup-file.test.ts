@@ -78,7 +78,7 @@ suite('backup files', () => {
       await writeFile(path, content);
       await assert.rejects(readHeader(path), /is not a lab backup, or is damaged/);
     }
-    await assert.rejects(readHeader(await written('later', { ...HEADER, version: 2 })), /a newer kubelab/);
+    await assert.rejects(readHeader(await written('later', { ...HEADER, version: 3 })), /a newer kubelab/);
     const members = [{ kind: '../..', index: 1 }];
     const strange = await written('strange', { ...HEADER, plan: { ...PLAN, members } });
     await assert.rejects(readHeader(strange), /the lab's configuration is missing/);

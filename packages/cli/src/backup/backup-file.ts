@@ -1,16 +1,17 @@
 import { spawn, spawnSync } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createReadStream, createWriteStream } from 'node:fs';
-import { rename, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readdir, writeFile } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { attempt, harmless, naming } from '@kubelab/component-base';
+import { renameDurably } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { migratePlan } from '@kubelab/lab';
-import { EXACT, HARMLESS } from '@kubelab/lab/folder';
+import { removeTree } from '@kubelab/component-base/remove-tree';
+import { EXACT } from '@kubelab/lab/folder';
 import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images';
 import {
   CONTROL_PLANE_MAX,
@@ -21,75 +22,80 @@ import {
   MEMBER_KINDS,
   membersOf,
 } from '@kubelab/lab/plan';
+import { FOLDER_ARCHIVE } from '@kubelab/lab/saves';
 import { extract } from 'tar-stream';
 
 /**
- * A backup is a gzipped tar file, so the gzip checksum detects corruption. It contains this header, the etcd snapshot, and the lab's
- * folders, in that order.
+ * A backup is a gzipped tar file, so the gzip checksum detects corruption. It contains this header, the etcd snapshot, the volume
+ * data, and the lab's folders, in that order.
  */
 export interface BackupHeader {
   readonly format: 'kubelab-backup';
-  readonly version: 1;
+  /** Version 1 only has the volumes of the built-in storage classes, in a layout that depends on the driver. */
+  readonly version: 1 | 2;
   readonly madeAt: string;
   readonly plan: LabPlan;
 }
 
 const HEADER = 'kubelab-backup.json';
 export const SNAPSHOT = 'store.db';
-/** The folder with one archive for each Docker volume that holds persistent volume data. */
+/** The folder with the lab's data, in the same archives as in a save. */
+export const DATA = 'volume-data';
+/** In version 1, the folder with one archive for each Docker volume that holds persistent volume data. */
 export const VOLUMES = 'volumes';
 const HEADER_BYTES_MAX = 4 << 20;
 const ENTRIES_MAX = 10_000_000;
 
 interface Contents {
   readonly header: BackupHeader;
-  /** The folder that holds the snapshot. The header is written beside it. */
+  /** The folder that holds the snapshot and the data. It must be on the backup's file system. */
   readonly scratch: string;
-  /** Additional subfolders of `scratch` to include in the backup. */
-  readonly scratchFolders?: readonly string[] | undefined;
   readonly labFolder: string;
   /** Folders relative to the lab's folder. Missing ones are left out. */
   readonly folders: readonly string[];
 }
 
-/** Writes the backup atomically, readable only by its owner. Returns warnings about files that could not be read completely. */
-export async function writeBackup(path: string, contents: Contents): Promise<string[]> {
-  const { header, scratch, scratchFolders = [], labFolder, folders } = contents;
+export const scratchPrefix = (file: string) => join(dirname(file), `.${basename(file)}.kubelab-parts-`);
+
+/** Removes the parts of a backup of this name that was interrupted. */
+export async function removeLeftovers(file: string): Promise<void> {
+  for (const name of await readdir(dirname(file)).catch(naming(dirname(file))))
+    if (name.startsWith(basename(scratchPrefix(file)))) await removeTree(join(dirname(file), name));
+}
+
+/** Writes the backup atomically and durably, readable only by its owner. */
+export async function writeBackup(
+  path: string,
+  { header, scratch, labFolder, folders }: Contents,
+): Promise<void> {
   await writeFile(join(scratch, HEADER), JSON.stringify(header, undefined, 2));
-  const present = folders.filter((folder) => pathExists(join(labFolder, folder)));
-  const unfinished = `${path}.${randomUUID()}`;
-  try {
-    const own = ['-C', scratch, HEADER, SNAPSHOT, ...scratchFolders];
-    const words = [
-      '--create',
-      ...(isGnuTar() ? EXACT.create : []),
-      '--exclude=images/saves/.lock',
-      '--exclude=images/.lock',
-      '--exclude=images/*.tar.new',
-      '--file',
-      '-',
-      ...own,
-      '-C',
-      labFolder,
-      ...present,
-    ];
-    const tar = runTar(words);
-    const output = createWriteStream(unfinished, { flags: 'wx', mode: 0o600, flush: true });
-    const [, { code, lines }] = await Promise.all([
-      pipeline(tar.child.stdout, createGzip({ level: 1 }), output).catch(naming(path)),
-      tar.ended,
-    ]);
-    const [serious] = lines.filter(
-      (line) => !HARMLESS.test(line) && !/^tar: (Exiting|Error exit)/.test(line),
-    );
-    if (code !== 0 && (code !== 1 || serious !== undefined))
-      throw new Error(serious ?? `tar did not finish writing ${path}`);
-    await rename(unfinished, path);
-    return lines.filter((line) => HARMLESS.test(line));
-  } catch (error) {
-    await rm(unfinished, { force: true });
-    throw error;
-  }
+  const presentIn = (parent: string, names: readonly string[]) =>
+    names.filter((name) => pathExists(join(parent, name)));
+  const from = (parent: string, names: readonly string[]) => ['-C', resolve(parent), ...names];
+  const tar = runTar([
+    '--create',
+    ...(isGnuTar() ? EXACT.create : []),
+    '--exclude=images/saves/.lock',
+    '--exclude=images/.lock',
+    '--exclude=images/*.new',
+    '--file=-',
+    ...from(scratch, [HEADER, SNAPSHOT, ...presentIn(scratch, [DATA])]),
+    ...from(labFolder, presentIn(labFolder, folders)),
+  ]);
+
+  const unfinished = join(scratch, 'backup');
+  const output = createWriteStream(unfinished, { mode: 0o600, flush: true });
+  const [, { code, lines }] = await Promise.all([
+    pipeline(tar.child.stdout, createGzip({ level: 1 }), output).catch(naming(path)),
+    tar.ended,
+  ]);
+  // The locks change the folders that contain them, and a push to the registry may be in progress.
+  const [serious] = lines.filter(
+    (line) => !/changed as we read it|removed before we read it|^tar: (Exiting|Error exit)/.test(line),
+  );
+  if (code !== 0 && (code !== 1 || serious !== undefined))
+    throw new Error(serious ?? `tar did not finish writing ${path}`);
+  await renameDurably(unfinished, path).catch(naming(path));
 }
 
 /** Reads the header of a backup. Throws if the file is not a backup that this version can read. */
@@ -99,7 +105,7 @@ export async function readHeader(path: string): Promise<BackupHeader> {
     () => JSON.parse(text ?? '') as { format?: unknown; version?: unknown; plan?: unknown },
   );
   if (header?.format !== 'kubelab-backup') throw new Error(`${path} is not a lab backup, or is damaged`);
-  if (header.version !== 1)
+  if (header.version !== 1 && header.version !== 2)
     throw new Error(`${path} has format version ${String(header.version)}, which needs a newer kubelab`);
   if (!isPlan(header.plan)) throw new Error(`${path} is damaged: the lab's configuration is missing`);
   return { ...(header as BackupHeader), plan: migratePlan(header.plan) };
@@ -177,8 +183,10 @@ async function validateBackup(path: string, folder: string): Promise<void> {
     ...limits,
     isOfPods: (name) => /^data\/(shared-volumes|[^/]+\/kubelet\/volumes)\/[^/]+\/./s.test(name),
     inner(archive) {
-      if (/^images\/saves\/.+\.tar$/s.test(archive))
-        return { ...limits, isOfPods: (name) => /^[^/]+\/./s.test(name) };
+      if (new RegExp(`^(images/saves|${DATA})/.+\\.tar$`, 's').test(archive)) {
+        const isOneFolder = FOLDER_ARCHIVE.test(basename(archive));
+        return { ...limits, isOfPods: (name) => (isOneFolder ? name !== '.' : /^[^/]+\/./s.test(name)) };
+      }
       if (!archive.startsWith(`${VOLUMES}/`)) return undefined;
       const claims = archive === `${VOLUMES}/shared.tar` ? /^[^/]+\/./s : /^kubelet\/volumes\/[^/]+\/./s;
       return { ...limits, isOfPods: (name) => claims.test(name) };
@@ -227,8 +235,8 @@ function runTar(words: readonly string[]) {
 }
 
 /**
- * Returns the folders that contain persistent volume data, relative to the lab's folder: one for each node, and one for the volumes that
- * all nodes share.
+ * Returns the folders that contain persistent volume data in version 1, relative to the lab's folder: one for each
+ * node, and one for the volumes that all nodes share.
  */
 export function volumeFolders(plan: LabPlan): string[] {
   return [

@@ -1,5 +1,4 @@
-/** Copies data between Docker volumes and tar archives. It uses containers, because the volumes may be inside a virtual machine. */
-import { mkdir } from 'node:fs/promises';
+/** Unpacks a backup's archives into Docker volumes. It uses containers, because the volumes may be inside a virtual machine. */
 import { join } from 'node:path';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import type { DriverLab } from '@kubelab/lab';
@@ -13,32 +12,17 @@ import {
 } from '@kubelab/lab/docker';
 import { describeLab, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { run } from '@kubelab/lab/processes';
-import { pack, type Place, runAt, unpack } from '@kubelab/lab/saves';
+import { type Place, unpack } from '@kubelab/lab/saves';
 
-/** The folder in a node's Docker volume that holds its persistent volumes. */
-const CLAIMS = 'kubelet/volumes';
-
-/** Lists the Docker volumes that hold claim data. `part` is the subfolder of the volume that contains the data. */
+/** Lists the Docker volumes that hold claim data, with their archives in a backup of version 1. */
 function claimData(plan: LabPlan) {
   return [
     ...membersOf(plan, 'node').map((node) => ({
       archive: `${node.name}.tar`,
       volume: dataVolumeName(plan, node),
-      part: CLAIMS,
     })),
-    { archive: 'shared.tar', volume: sharedVolumeName(plan), part: '.' },
+    { archive: 'shared.tar', volume: sharedVolumeName(plan) },
   ];
-}
-
-/** Writes the data of all claims into this folder, with one archive for each Docker volume. */
-export async function saveClaims(lab: DriverLab, folder: string): Promise<void> {
-  await mkdir(folder, { recursive: true });
-  for (const { archive, volume, part } of claimData(lab.plan)) {
-    const place = await placeOf(lab, volume);
-    // Create the folder first, because it does not exist on a node that never had a claim.
-    await runAt(place, ['mkdir', '-p', `${place.path}/${part}`]);
-    await pack(place, [part], join(folder, archive));
-  }
 }
 
 /** Restores the claim data into the Docker volumes of a lab whose containers have not been created yet. */

@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import {
   ignoring,
   Node,
@@ -7,25 +6,55 @@ import {
   PersistentVolumeClaim,
   Pod,
 } from '@kubelab/api';
+import { isAtOrBelow, REMOVE_FOLDERS } from '@kubelab/api/node-data';
 import type { KubeClient } from '@kubelab/client';
-import type { DriverLab } from '@kubelab/lab';
-import { readApiText } from '@kubelab/lab/api';
+import { pathOfVolume, type StoredData } from '@kubelab/lab/saves';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 /** The name suffix of kubelab's built-in storage provisioners. */
 const LAB_PROVISIONERS = '.storage.kubelab.dev';
 
 /** Returns the volumes whose data is stored only on this node, whether or not they still have a claim. */
-export async function volumesOnlyOn(client: KubeClient, name: string): Promise<PersistentVolume[]> {
+export async function volumesOnlyOn(
+  client: KubeClient,
+  name: string,
+  stored: readonly StoredData[],
+): Promise<PersistentVolume[]> {
   const [{ items: volumes }, { items: nodes }, { items: pods }] = await Promise.all([
     client.list(PersistentVolume),
     client.list(Node),
     client.list(Pod),
   ]);
   return volumes.filter((volume) => {
-    const places = placesOf(volume, nodes, pods);
+    const withFiles = stored.flatMap(({ place, paths }) =>
+      paths.some((path) => holds(path, volume)) ? place : [],
+    );
+    const places =
+      withFiles.length > 0 && volume.spec?.nodeAffinity === undefined
+        ? withFiles
+        : placesOf(volume, nodes, pods);
     return !isBeingReclaimed(volume) && places.length > 0 && places.every((place) => place === name);
   });
+}
+
+function holds(folder: string, volume: PersistentVolume): boolean {
+  return isAtOrBelow(pathOfVolume(volume) ?? '', folder);
+}
+
+/** Names the files on a node that belong to none of the `named` volumes, and that nothing is about to delete. */
+export function otherFiles(
+  { handles, paths }: Pick<StoredData, 'handles' | 'paths'>,
+  node: Node | undefined,
+  named: readonly PersistentVolume[],
+  all: readonly PersistentVolume[],
+): string[] {
+  const toRemove = node?.metadata.annotations?.[REMOVE_FOLDERS]?.split(',') ?? [];
+  const isOrphan = (handle: string) =>
+    !toRemove.includes(`node/${handle}`) && !all.some(({ spec }) => spec?.csi?.volumeHandle === handle);
+  return [
+    ...handles.filter(isOrphan).map((handle) => `volume ${handle}`),
+    ...paths.filter((path) => !named.some((volume) => pathOfVolume(volume) === path)),
+  ];
 }
 
 /** Returns the nodes that store a volume's data. For a `hostPath` volume without node affinity, these are the nodes where its pods run. */
@@ -60,24 +89,7 @@ function isBeingReclaimed({ spec, status }: PersistentVolume): boolean {
   return status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy !== 'Retain';
 }
 
-/** This timeout is short, because a paused API server never responds, and the wait delays `kubelab down`. */
-const ANSWER_MS = 1500;
-
-/** Returns the claims whose data is deleted with the lab, as `namespace/name`. These are the claims whose volumes the lab provisioned. */
-export async function claimsWithData(lab: DriverLab): Promise<string[]> {
-  try {
-    const timeUp = delay(ANSWER_MS, '{"items":[]}', { ref: false });
-    // The typed client retries refused connections, which would delay the removal of a stopped lab.
-    const list = await Promise.race([readApiText(lab, '/api/v1/persistentvolumes'), timeUp]);
-    const { items } = JSON.parse(list) as { items: PersistentVolume[] };
-    return items.filter(isOfLab).map(claimNameOf).toSorted();
-  } catch {
-    // The list only adds a line to the report of `down`, which must also work if the API does not.
-    return [];
-  }
-}
-
-export function isOfLab({ metadata }: PersistentVolume): boolean {
+function isOfLab({ metadata }: PersistentVolume): boolean {
   const provisioner = metadata.annotations?.['pv.kubernetes.io/provisioned-by'] ?? '';
   return provisioner.endsWith(LAB_PROVISIONERS);
 }

@@ -6,9 +6,17 @@ import { errorMessage, harmless, UsageError } from '@kubelab/component-base';
 import { LabFolder, type OpenLab, openLab, requireMember } from '@kubelab/lab';
 import { claimOf, recordedMarks, recordMarks, takeCreationLock, writeClaim } from '@kubelab/lab/folder';
 import { findMember, hostedBy, type MemberPlan, membersOf, requireManagedMembers } from '@kubelab/lab/plan';
+import type { StoredData } from '@kubelab/lab/saves';
 import { adminClient } from '../cluster/clients.ts';
 import { awaitFinisher } from '../cluster/finisher.ts';
-import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../cluster/local-claims.ts';
+import {
+  claimNameOf,
+  deleteClaims,
+  deleteVolumes,
+  otherFiles,
+  volumesOnlyOn,
+} from '../cluster/local-claims.ts';
+import { storedData } from '../cluster/stored-data.ts';
 import { defineCommand, toggle } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
 import { releaseLink } from '../join/reserve-link.ts';
@@ -19,6 +27,8 @@ import { tell, warn } from '../terminal.ts';
 const DRAIN_POLL_MS = 250;
 /** Lists the UIDs of the volumes that a removal deletes. After the drain, nothing else may link them to the node. */
 const VOLUMES_TO_DELETE = 'kubelab.dev/volumes-to-delete';
+/** Set once a node's files may be deleted. If the removal is interrupted, they may no longer be readable. */
+const VACATED = 'kubelab.dev/vacated';
 
 export const remove = defineCommand({
   usage: 'remove <node>',
@@ -30,7 +40,7 @@ export const remove = defineCommand({
       description: 'how long to wait for the pods of the node to terminate',
     },
     'delete-data': toggle(
-      'delete the claims and volumes whose data is only on this node; otherwise such a node is not removed',
+      'delete the data that is stored on this node, and its claims and volumes; otherwise such a node is not removed',
     ),
     force: toggle('remove the node without draining it'),
   },
@@ -65,7 +75,9 @@ export async function removeNode(labName: string, wanted: string, options: Remov
   const status = (await lab.driver.status(lab)).get(node.name);
   const isDead = status?.state !== 'running' || status.isCut === true;
   using client = await adminClient(lab);
-  const lost = await vacate(client, node.name, { ...options, force: options.force || isDead });
+  const lost = await vacate(client, node.name, { ...options, force: options.force || isDead }, () =>
+    storedData(lab, client),
+  );
 
   await lab.driver.discard(lab, node);
   await rm(lab.folder.cutFile(node.name), { force: true });
@@ -119,19 +131,13 @@ export async function vacate(
   client: KubeClient,
   node: string,
   options: RemoveOptions,
+  readData: () => Promise<readonly StoredData[]> = () => Promise.resolve([]),
 ): Promise<PersistentVolume[]> {
-  const found = await client.get(Node, { name: node }).catch(ignoring('NotFound'));
-  // If the user has uncordoned the node, the earlier removal was abandoned.
-  const noted = found?.spec?.unschedulable === true ? found.metadata.annotations?.[VOLUMES_TO_DELETE] : '';
-  const uids = [...(noted?.split(',') ?? []), ...(await volumesOnlyOn(client, node)).map(uidOf)];
-  const volumes = (await client.list(PersistentVolume)).items.filter((each) => uids.includes(uidOf(each)));
-  if (volumes.length > 0 && !options['delete-data'])
-    throw new UsageError(
-      `the data of ${volumes.map(claimNameOf).join(', ')} is stored only on ${node}`,
-      options.dataHint ?? 'use "--delete-data" to delete these claims and volumes along with the node',
-    );
+  const volumes = await checkData(client, node, options, readData);
 
-  const metadata = { annotations: { [VOLUMES_TO_DELETE]: volumes.map(uidOf).join(',') || null } };
+  const metadata = {
+    annotations: { [VOLUMES_TO_DELETE]: volumes.map(uidOf).join(',') || null, [VACATED]: null },
+  };
   await client
     .patch(Node, { name: node }, { metadata, spec: { unschedulable: true } }, { type: 'merge' })
     .catch((error: unknown) => options.force || ignoring('NotFound')(error));
@@ -142,7 +148,44 @@ export async function vacate(
       `${failure} ("--force" removes the node anyway; no PVC was deleted, and "kubectl uncordon ${node}" makes it schedulable again)`,
     );
   if (failure !== undefined) warn(`warning: ${failure}`);
-  await deleteClaims(client, volumes);
+
+  // Pods may write while they terminate.
+  const lost = options.force ? volumes : await checkData(client, node, options, readData);
+  await client
+    .patch(Node, { name: node }, { metadata: { annotations: { [VACATED]: 'true' } } }, { type: 'merge' })
+    .catch((error: unknown) => options.force || ignoring('NotFound')(error));
+  await deleteClaims(client, lost);
+  return lost;
+}
+
+/** Returns the volumes whose data is only on this node. Without --delete-data, throws if the node has any data. */
+async function checkData(
+  client: KubeClient,
+  node: string,
+  options: RemoveOptions,
+  readData: () => Promise<readonly StoredData[]>,
+): Promise<PersistentVolume[]> {
+  const found = await client.get(Node, { name: node }).catch(ignoring('NotFound'));
+  // If the user has uncordoned the node, the earlier removal was abandoned.
+  const notes = (found?.spec?.unschedulable === true && found.metadata.annotations) || {};
+  const stored = await readData().catch((error: unknown) => {
+    if (options['delete-data'] || notes[VACATED] !== undefined) return [];
+    throw error;
+  });
+
+  const only = await volumesOnlyOn(client, node, stored);
+  const uids = [...(notes[VOLUMES_TO_DELETE]?.split(',') ?? []), ...only.map(uidOf)];
+  const { items: all } = await client.list(PersistentVolume);
+  const volumes = all.filter((each) => uids.includes(uidOf(each)));
+
+  const own = stored.find(({ place }) => place === node) ?? { handles: [], paths: [] };
+  const names = [...volumes.map(claimNameOf), ...otherFiles(own, found, volumes, all)];
+  if (names.length > 0 && !options['delete-data'])
+    throw new UsageError(
+      `the data of ${names.join(', ')} is stored only on ${node}`,
+      options.dataHint ??
+        'use "--delete-data" to delete this data, and its claims and volumes, along with the node',
+    );
   return volumes;
 }
 

@@ -4,10 +4,8 @@ import { expecting, harmless, ifMissing, UsageError } from '@kubelab/component-b
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { driverOf, LabFolder, type OpenLab, openLab } from '@kubelab/lab';
-import { removeObjects } from '@kubelab/lab/docker';
 import { claimPlan, takeCreationLock, withdrawClaim } from '@kubelab/lab/folder';
 import {
-  describeDriver,
   describeLab,
   gapsNotice,
   type LabPlan,
@@ -16,10 +14,11 @@ import {
   requestOf,
   withGaps,
 } from '@kubelab/lab/plan';
-import { SaveFolder } from '@kubelab/lab/saves';
+import { type DataCopy, SaveFolder } from '@kubelab/lab/saves';
 import { withArchiveFile } from '../archive-file.ts';
-import { readHeader, SNAPSHOT, unpackBackup, VOLUMES, volumeFolders } from '../backup/backup-file.ts';
+import { DATA, readHeader, SNAPSHOT, unpackBackup, VOLUMES, volumeFolders } from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
+import { readDataIndex, restoreData } from '../backup/volume-data.ts';
 import { COMMON, defineCommand } from '../command.ts';
 import { requireFeatures } from '../core/restrictions.ts';
 import { nameFlag } from '../core/text.ts';
@@ -53,7 +52,7 @@ async function restoreLab(file: string, name: string): Promise<void> {
   for (const entry of (await readdir(home).catch(ifMissing)) ?? [])
     if (entry.startsWith(prefix)) await removeTree(join(home, entry));
   const earlier = await folder.readCopy();
-  if (earlier?.isRestoring === true) await discard(folder, earlier.plan);
+  if (earlier?.isRestoring === true) await discard(folder);
   await requireVacant(folder);
   await folder.requireOwn();
   const gaps = await requireDriver(header.plan.driver, { mayInstall: false, report });
@@ -65,7 +64,8 @@ async function restoreLab(file: string, name: string): Promise<void> {
   // Unpack on the same file system, so that folders can be renamed into place. The leading dot avoids a clash with a lab's name.
   await using scratch = await mkdtempDisposable(join(home, prefix));
   await unpackBackup(file, scratch.path);
-  const lab = await makeLab(folder, withGaps(header.plan, gaps), scratch.path);
+  const copy = header.version === 1 ? { volumes: {} } : await readDataIndex(join(scratch.path, DATA), file);
+  const lab = await makeLab(folder, withGaps(header.plan, gaps), scratch.path, copy);
   if (header.plan.insecurePort !== undefined)
     tell('the unauthenticated port is not restored: open one with "kubelab up --insecure-port"');
   const [images] = membersOf(lab.plan, 'images');
@@ -90,7 +90,12 @@ async function requireVacant(folder: LabFolder): Promise<void> {
 }
 
 /** Recreates the lab's folder from the backup, and removes it again on failure. */
-async function makeLab(folder: LabFolder, before: LabPlan, scratch: string): Promise<OpenLab> {
+async function makeLab(
+  folder: LabFolder,
+  before: LabPlan,
+  scratch: string,
+  copy: DataCopy,
+): Promise<OpenLab> {
   // Fail if a lab with this name was created while the backup was unpacked. Do this before the `try`, so that its cleanup cannot remove
   // that lab.
   await requireVacant(folder);
@@ -108,17 +113,19 @@ async function makeLab(folder: LabFolder, before: LabPlan, scratch: string): Pro
     const lab = { folder, state, plan, driver: await driverOf(plan.driver) };
     if (describeLab(plan).keepsDataInVolumes) await fillVolumes(lab, scratch);
     else await restoreStore(lab, join(scratch, SNAPSHOT), (member) => folder.data(member));
+    await restoreData(lab, copy, join(scratch, DATA));
     await folder.write(state);
     return lab;
   } catch (error) {
-    await discard(folder, before);
+    await discard(folder);
     throw error;
   }
 }
 
-/** Removes a lab that was not completely restored. It has never run, so it contains no work. */
-async function discard(folder: LabFolder, { driver }: LabPlan): Promise<void> {
-  if (describeDriver(driver).needsEngine) await removeObjects(folder);
+/** Removes a lab that was not completely restored. No pod has run in it, so it contains no work. */
+async function discard(folder: LabFolder): Promise<void> {
+  const plan = (await folder.readCopy())?.plan;
+  if (plan !== undefined) await (await driverOf(plan.driver)).destroy({ folder, plan }, { images: false });
   await folder.remove();
   await rmdir(folder.path).catch(expecting('ENOENT', 'ENOTEMPTY'));
   await withdrawClaim(folder.path);

@@ -11,11 +11,14 @@ import { confirmLoss, hasTerminal, tell, terminalReporter } from '../terminal.ts
 
 const NOT_SAVED = 'Nothing was saved; add "--yes" to replace it, or choose another name.';
 
+export const PARTIAL = toggle('leave out the volumes that kubelab cannot copy, instead of failing');
+
 export const save = defineCommand({
   usage: 'save <name>',
   summary: 'Saves the objects, volume data and list of nodes for "kubelab reset".',
   flags: {
     yes: toggle('replace a save of the same name without asking'),
+    partial: PARTIAL,
   },
   words: [0, 1],
   suggest: [saveNames],
@@ -29,7 +32,7 @@ export const save = defineCommand({
     requireSaveName(name);
     if (!flags.yes && (await site.saves.names()).includes(name))
       await confirmLoss(`This replaces the existing save "${name}".`, 'Continue?', NOT_SAVED);
-    const { objects, volumes, nodes } = rowOf(await createSave(lab, name, terminalReporter()));
+    const { objects, volumes, nodes } = rowOf(await createSave(lab, name, terminalReporter(), flags.partial));
     const counts = `${counted(objects, 'object')}, ${counted(volumes, 'volume')} and ${counted(nodes, 'node')}`;
     tell(`saved ${counts}; "kubelab reset ${name}${nameFlag(lab.plan)}" restores this state`);
   },
@@ -77,14 +80,14 @@ export const saves = defineCommand({
   },
 });
 
-function rowOf({ name, madeAt, revision, objectCount, volumes, nodes, bytes }: Save) {
+function rowOf({ name, madeAt, revision, objectCount, volumes, folders = [], nodes, bytes }: Save) {
   const volumeCount = Object.values(volumes).flatMap((digests) => Object.keys(digests)).length;
   return {
     name,
     madeAt,
     revision,
     objects: objectCount,
-    volumes: volumeCount,
+    volumes: volumeCount + folders.length,
     nodes: Object.keys(nodes).length,
     bytes,
   };

@@ -24,7 +24,7 @@ export interface DownOptions {
 export type Removal =
   | {
       readonly found: 'lab';
-      /** The claims whose data was deleted. */
+      /** The claims and folders whose data was deleted. */
       readonly claims: readonly string[];
       /** Files in the lab's folder that kubelab did not create. If there are any, the folder is not deleted. */
       readonly otherFiles: readonly string[];
@@ -45,9 +45,12 @@ export function downLab(options: DownOptions, report: Reporter): Promise<Removal
 
 async function remove(lab: OpenLab, options: DownOptions, { warn }: Reporter): Promise<Removal> {
   const { images = false, confirm } = options;
-  const { claimsWithData } = await import('../cluster/local-claims.ts');
-  const claims = await claimsWithData(lab);
-  if (confirm !== undefined) await confirmRemoval(lab, claims, confirm);
+  const { namesOfData } = await import('../cluster/stored-data.ts');
+  const claims = await namesOfData(lab).catch(
+    harmless('a broken lab must be removable, and the user is asked'),
+  );
+  if (confirm !== undefined)
+    await confirmRemoval(lab, claims ?? ['any volumes, which cannot be read now'], confirm);
 
   await endFinisher(lab.folder);
   await stopProxy(lab);
@@ -59,7 +62,7 @@ async function remove(lab: OpenLab, options: DownOptions, { warn }: Reporter): P
   );
   const otherFiles = await lab.folder.remove();
   await withdrawClaim(lab.folder.path);
-  return { found: 'lab', claims, otherFiles };
+  return { found: 'lab', claims: claims ?? [], otherFiles };
 }
 
 async function confirmRemoval(
@@ -69,7 +72,7 @@ async function confirmRemoval(
 ): Promise<void> {
   const saves = await userSaves(folder);
   const losses = [
-    ...(claims.length > 0 ? [`the data of ${someOf(claims, 10, 'other claims')}`] : []),
+    ...(claims.length > 0 ? [`the data of ${someOf(claims, 10, 'other volumes')}`] : []),
     ...(saves.length > 0 ? [`the save${saves.length > 1 ? 's' : ''} ${someOf(saves, 10, 'others')}`] : []),
   ];
   if (losses.length === 0) return;
@@ -134,7 +137,7 @@ export function describeRemoval({ name, path }: LabFolder, removal: Removal): st
   }
   const { claims, otherFiles } = removal;
   const lines = [`lab "${name}" removed`];
-  if (claims.length > 0) lines.push(`including the data of ${someOf(claims, 10, 'other claims')}`);
+  if (claims.length > 0) lines.push(`including the data of ${someOf(claims, 10, 'other volumes')}`);
   if (otherFiles.length > 0)
     lines.push(`${path} was kept, because it also contains ${otherFiles.slice(0, 5).join(', ')}`);
   return lines.join('\n');

@@ -33,9 +33,14 @@ export interface ResetOptions {
 }
 
 /** Saves the lab's state under `name`, replacing any existing save with that name. */
-export async function createSave(lab: OpenLab, name: string, { warn }: Reporter): Promise<Save> {
+export async function createSave(
+  lab: OpenLab,
+  name: string,
+  { warn }: Reporter,
+  isPartial = false,
+): Promise<Save> {
   await awaitFinisher(lab.folder, warn);
-  return saveLab(labSite(lab), name, () => warn(WAITING), warn);
+  return saveLab(labSite(lab), name, { onWait: () => warn(WAITING), isPartial });
 }
 
 export async function deleteSave({ folder }: OpenLab, name: string, { warn }: Reporter): Promise<void> {
@@ -69,6 +74,12 @@ export async function resetToSave(name: string, options: ResetOptions, { warn }:
     completion: { needs: isInstalledKey, complete: (saved, live) => withInstalledObjects(lab, saved, live) },
     onHold: (members) => startIfInterrupted(lab.folder, members),
   });
+  const why =
+    save.folders === undefined
+      ? 'the save is from an earlier version that did not record them'
+      : 'they were there before any pod used the folder';
+  if (outcome.left.length > 0)
+    warn(`Files in ${outcome.left.join(', ')} were left as they are, because ${why}.`);
   await reapplySettings(lab).catch((error: unknown) =>
     warn(`warning: could not apply the lab's settings to the restored add-ons: ${errorMessage(error)}`),
   );

@@ -11,11 +11,12 @@ import {
   SELECTED_NODE,
   StorageClass,
 } from '@kubelab/api';
+import { REMOVE_FOLDERS } from '@kubelab/api/node-data';
 import type { FakeKubeClient } from '@kubelab/client/testing';
 import { type Harness, startHarness } from '../testing/harness.ts';
 import { volumeExpandController } from '../volume-expand/controller.ts';
 import { persistentVolumeBinder } from './controller.ts';
-import { classes, NODE_DRIVER, REMOVE_FOLDERS } from './provisioner.ts';
+import { classes, NODE_DRIVER } from './provisioner.ts';
 
 const volume = (name: string, spec: PersistentVolumeSpec = {}): NewObject<PersistentVolume> => ({
   metadata: { name },

@@ -26,6 +26,7 @@ import {
   StorageClass,
   semanticEqual,
 } from '@kubelab/api';
+import { REMOVE_FOLDERS } from '@kubelab/api/node-data';
 import { ADDON_YIELDED } from '@kubelab/api/addons';
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';
@@ -49,7 +50,6 @@ import {
   HOSTNAME,
   isOurs,
   provisionerIn,
-  REMOVE_FOLDERS,
   unsupportedField,
   unsupportedMode,
   volumeFor,

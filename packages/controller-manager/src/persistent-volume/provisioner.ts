@@ -30,8 +30,6 @@ const HOST_PATH_CLASSES: ReadonlyMap<string, string> = new Map([
   ['docker.io/hostpath', 'hostpath'],
 ]);
 export const HOSTNAME = 'kubernetes.io/hostname';
-/** The Node annotation that lists the folders to remove, as comma-separated `node/pvc-…` and `shared/pvc-…` entries. */
-export const REMOVE_FOLDERS = 'storage.kubelab.dev/remove';
 
 export function isOurs(provisioner: string | undefined): boolean {
   return provisioner === NODE_DRIVER || provisioner === SHARED_DRIVER;

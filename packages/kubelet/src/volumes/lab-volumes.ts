@@ -1,6 +1,7 @@
 import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type DeepReadonly, Node } from '@kubelab/api';
+import { REMOVE_FOLDERS } from '@kubelab/api/node-data';
 import type { KubeClient } from '@kubelab/client';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
@@ -15,8 +16,6 @@ import { VolumeError } from './volume-error.ts';
  */
 const NODE_DRIVER = 'node.storage.kubelab.dev';
 const SHARED_DRIVER = 'shared.storage.kubelab.dev';
-/** The annotation by which the controller manager requests the removal of folders: `node/pvc-…` and `shared/pvc-…`, separated by commas. */
-export const REMOVE_FOLDERS = 'storage.kubelab.dev/remove';
 
 /** The backing file of a raw block volume. */
 const DEVICE_FILE = 'disk.img';

@@ -8,15 +8,17 @@ import type { ObjectStore } from '../objects/object-store.ts';
 import type { TokenManager } from '../objects/token-manager.ts';
 import { BlockDevices } from './block-devices.ts';
 import type { DriverVolumes } from './driver-volumes.ts';
+import type { HostData } from './host-data.ts';
 import { hostPathGuard } from './host-path.ts';
 import { LabVolumes } from './lab-volumes.ts';
-import { cniPathWarner, lostPathWarner, userPathWarner } from './lost-paths.ts';
+import { cniPathWarner, userPathWarner } from './path-warnings.ts';
 import { VolumeManager } from './volume-manager.ts';
 
 interface VolumeDeps extends KubeletContext {
   readonly objects: ObjectStore;
   readonly tokens: TokenManager;
   readonly images: ImageManager;
+  readonly hostData: HostData | undefined;
   /** The kubelet's optional parts, one of which may provide CSI volumes. */
   readonly parts: readonly { readonly volumes?: DriverVolumes }[];
 }
@@ -42,7 +44,6 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     if (!skipsFiles) await mkdir(folder, { recursive: true });
     return folder;
   };
-  const warning = flags['lost-path-warning'];
   return new VolumeManager({
     skipsFiles,
     replaceHostPath: runtime.isHollow ? emptyFolder : undefined,
@@ -56,7 +57,7 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     node: () => deps.nodes.get(deps.nodeName),
     hasOwnMounts,
     guard: hostPathGuard(facts.ownPaths, flags['private-runtime']),
-    warnIfLost: warning === undefined ? undefined : lostPathWarner(deps.event, warning),
+    hostData: deps.hostData,
     warnIfIgnored: runtime.scheme === 'docker' ? cniPathWarner(deps.event) : undefined,
     warnIfEmpty: userPathWarner(deps.event),
     provideLogs: (pod) => deps.logFiles.provideFor(pod),

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ConfigMap, Node, PersistentVolume, PersistentVolumeClaim, type Pod, Secret } from '@kubelab/api';
+import { REMOVE_FOLDERS } from '@kubelab/api/node-data';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import type { ContainerSpec } from '../core/types.ts';
@@ -11,7 +12,7 @@ import { fieldContext } from '../machine/node-facts.ts';
 import { ObjectStore } from '../objects/object-store.ts';
 import { TokenManager } from '../objects/token-manager.ts';
 import { hostPathGuard } from './host-path.ts';
-import { LabVolumes, REMOVE_FOLDERS } from './lab-volumes.ts';
+import { LabVolumes } from './lab-volumes.ts';
 import { fakePrograms } from './testing/fake-programs.ts';
 import { VolumeManager } from './volume-manager.ts';
 

@@ -18,13 +18,14 @@ import { hasPayload, type Payload, writeAtomically } from './atomic-writer.ts';
 import { type ClaimedVolumesOptions, setUpClaimedVolume } from './claimed-volumes.ts';
 import { unservedSource } from './claims.ts';
 import { missingDriver } from './driver-volumes.ts';
+import type { HostData } from './host-data.ts';
 import { contains, setUpHostPath } from './host-path.ts';
 import { unpackImage } from './image-volume.ts';
 import { cleanFolders } from './lab-volumes.ts';
 import { LocalDevices } from './local-devices.ts';
-import type { PathWarner } from './lost-paths.ts';
 import { mountShare, NfsVolumes } from './nfs-volumes.ts';
 import { ownersOf, setFolderMode } from './ownership.ts';
+import type { PathWarner } from './path-warnings.ts';
 import { type PayloadSources, volumePayload } from './payloads.ts';
 import { mountMemory, unmount } from './pod-mounts.ts';
 import { PodVolumes, type PreparedVolume } from './pod-volumes.ts';
@@ -49,8 +50,8 @@ export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' 
   readonly hasOwnMounts?: boolean;
   /** If true, volume data from the API, such as ConfigMaps, is checked but not written to disk, and containers get no mounts. */
   readonly skipsFiles?: boolean;
-  /** Set if the node's root file system is temporary. */
-  readonly warnIfLost?: PathWarner | undefined;
+  /** Absent on a hollow node, whose pods write no data. */
+  readonly hostData?: HostData | undefined;
   /** Set if the runtime does not read the node's CNI folders. */
   readonly warnIfIgnored?: PathWarner | undefined;
   readonly warnIfEmpty?: PathWarner | undefined;
@@ -100,8 +101,8 @@ export class VolumeManager {
     const entries = usedVolumes(pod).map(async (volume) => {
       const { path } = await state.once(volume.name, async () => {
         if (volume.hostPath !== undefined) await this.#options.provideLogs?.(pod);
-        const prepared = await this.#prepare(pod, volume);
-        for (const warn of [this.#options.warnIfLost, this.#options.warnIfIgnored, this.#options.warnIfEmpty])
+        const prepared = await this.#prepareFirst(pod, volume);
+        for (const warn of [this.#options.warnIfIgnored, this.#options.warnIfEmpty])
           if (prepared.nodePath !== undefined) await warn?.(pod, volume, prepared.nodePath);
         return prepared;
       });
@@ -125,7 +126,7 @@ export class VolumeManager {
       const known = state.prepared.get(volume.name);
       if (known?.needsRefresh === true) await this.#prepare(pod, volume);
       else if (known === undefined && volume.image === undefined && this.#wasMounted(pod, volume))
-        await state.once(volume.name, () => this.#prepare(pod, volume));
+        await state.once(volume.name, () => this.#prepareFirst(pod, volume));
     });
     state.refreshing = Promise.allSettled(updates);
     await state.refreshing;
@@ -144,6 +145,19 @@ export class VolumeManager {
     return containersUsing(pod, volume.name).some(({ name }) =>
       pathExists(this.#containerFolder(pod.metadata.uid, name)),
     );
+  }
+
+  async #prepareFirst(pod: PodObject, volume: VolumeSpec): Promise<PreparedVolume> {
+    const outlivesPod = (claimNameOf(pod, volume) ?? volume.hostPath) !== undefined;
+    const hostData = outlivesPod ? this.#options.hostData : undefined;
+    const explain = (error: unknown) => {
+      throw new VolumeError(`MountVolume.SetUp failed for volume "${volume.name}" : ${errorMessage(error)}`);
+    };
+
+    await hostData?.mountKept().catch(explain);
+    const prepared = await this.#prepare(pod, volume);
+    await hostData?.use(pod, volume.name, prepared.nodePath).catch(explain);
+    return prepared;
   }
 
   async #prepare(pod: PodObject, volume: VolumeSpec): Promise<PreparedVolume> {

@@ -40,10 +40,6 @@ const ENGINE_SOCKET = `\${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.s
  */
 const OPTIONAL_CAPABILITIES = POD_CAPABILITIES.map((name) => `\${KUBELAB_CAP_${name}:-${name}}`);
 
-/** Completes the kubelet's Warning event for a pod that can write to a folder without a volume. */
-const LOST_PATH_WARNING =
-  'which is lost when Compose replaces the node. Use a folder below /data, /mnt or /var';
-
 type Service = Readonly<Record<string, unknown>>;
 
 /**
@@ -228,7 +224,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
       return {
         ...common,
         entrypoint: [...NODE_ENTRY],
-        environment: { ...fromShell(PROXY_VARIABLES), KUBELAB_KUBELET_LOST_PATH_WARNING: LOST_PATH_WARNING },
+        environment: fromShell(PROXY_VARIABLES),
         command,
         cap_add: [...NODE_PRIVILEGES.capabilities, ...OPTIONAL_CAPABILITIES],
         security_opt: [...common.security_opt, ...NODE_PRIVILEGES.securityOptions],

@@ -66,6 +66,15 @@ export function manifestName(plan: Pick<LabPlan, 'members'>, member: MemberPlan)
   return first === undefined || first.name === member.name ? component : `${component}-${member.index}`;
 }
 
+/** Returns every file name that the manifests of these members can have. */
+export function possibleManifests(members: readonly string[]): string[] {
+  return members.flatMap((name) => {
+    const [, kind = '', suffix = ''] = /^(.*)(-\d+)$/.exec(name) ?? [];
+    const component = componentOf(kind as MemberKind);
+    return [component, component + suffix].flatMap((base) => [`${base}.yaml`, `${base}.json`]);
+  });
+}
+
 export function manifestFile(plan: Pick<LabPlan, 'members' | 'layout'>, member: MemberPlan): string {
   return `${manifestName(plan, member)}.${plan.layout === 'kubeadm' ? 'yaml' : 'json'}`;
 }

@@ -1,9 +1,11 @@
 import { cp, mkdir, open, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { HOST_PATH_RECORDS, MANIFESTS } from '@kubelab/api/node-data';
 import { ifMissing, UsageError } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
+import { hostedBy, possibleManifests } from '../core/control-plane-pods.ts';
 import { lastError } from '../core/last-error.ts';
 import type { MemberPaths } from '../core/member-command.ts';
 import { type MemberPlan, membersOf } from '../core/plan.ts';
@@ -12,7 +14,7 @@ import { takeBriefLock } from '../folder/locks.ts';
 import { endLeftovers, hasRecordedProcess } from '../processes/leftovers.ts';
 import type { KeptProcess, KeptState } from '../processes/process-manager.ts';
 import { spawnRecorded } from '../processes/spawn.ts';
-import type { Place } from './volume-archive.ts';
+import type { NodeAccess, Place } from './volume-archive.ts';
 import { kubelabCommand } from '../self.ts';
 import { bundleMembers } from './bundle-members.ts';
 import type { Driver, DriverLab, MemberState, MemberStatus } from './driver.ts';
@@ -172,22 +174,50 @@ export abstract class ProcessDriver implements Driver {
     await write(folder);
   }
 
-  async volumePlaces({ folder, plan }: DriverLab): Promise<Place[]> {
+  async volumePlaces(lab: DriverLab): Promise<Place[]> {
     // Operating systems other than Linux lack GNU tar and find. A lab there only has hollow nodes, whose pods write no files.
     if (process.platform !== 'linux') return [];
-    const local = async (name: string, path: string) => {
-      // A missing folder counts as empty. Any other read error must not count as empty, or the save would silently omit the folder's
-      // contents.
-      const isEmpty = await readdir(path).then(
-        (entries) => entries.length === 0,
-        (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
-      );
-      return { name, path, via: [], isEmpty };
+    const { folder, plan } = lab;
+    const isEmpty = async (path: string, except: readonly string[] = []) =>
+      ((await readdir(path).catch(ifMissing)) ?? []).every((name) => except.includes(name));
+
+    const ofNode = async (member: MemberPlan): Promise<Place> => {
+      const kubelet = join(folder.data(member.name), 'kubelet');
+      const node = {
+        manifests: join(folder.data(member.name), MANIFESTS),
+        ownManifests: possibleManifests(hostedBy(plan, member.name).map(({ name }) => name)),
+        ...this.nodeAccess(lab, member),
+      };
+      const empty = await Promise.all([
+        isEmpty(join(kubelet, 'volumes')),
+        isEmpty(join(kubelet, HOST_PATH_RECORDS)),
+        isEmpty(node.manifests, node.ownManifests),
+      ]);
+      return {
+        name: member.name,
+        path: join(kubelet, 'volumes'),
+        via: [],
+        isEmpty: empty.every(Boolean),
+        node,
+      };
     };
-    return Promise.all([
-      ...membersOf(plan, 'node').map(({ name }) => local(name, join(folder.data(name), 'kubelet/volumes'))),
-      local('shared', folder.data('shared-volumes')),
-    ]);
+    const shared = folder.data('shared-volumes');
+    return [
+      ...(await Promise.all(membersOf(plan, 'node').map(ofNode))),
+      { name: 'shared', path: shared, via: [], isEmpty: await isEmpty(shared) },
+    ];
+  }
+
+  /** A hollow node's files are in its data folder. */
+  protected nodeAccess(
+    { folder }: DriverLab,
+    { name }: MemberPlan,
+  ): Pick<NodeAccess, 'open' | 'cgroup' | 'hasContainers'> {
+    const locate = (rest: string) => ({ root: folder.data(name), rest });
+    return {
+      hasContainers: false,
+      open: () => Promise.resolve({ via: [], hostMounts: [], mountInfo: '', locate }),
+    };
   }
 
   async hold(lab: DriverLab, members: readonly MemberPlan[]): Promise<() => Promise<void>> {

@@ -11,22 +11,48 @@ export interface Place {
   readonly path: string;
   /** A command prefix, such as `docker exec`, for running a command that can access the folder. */
   readonly via: readonly string[];
-  /** True if the folder is known to be empty, so that no process has to be started to read it. */
+  /** True if the place is known to have no data, so that no process has to be started to read it. */
   readonly isEmpty?: boolean;
+  /** Absent for the shared folder. */
+  readonly node?: NodeAccess;
 }
 
-/** Writes these entries of the folder to a new archive. */
+export interface NodeAccess {
+  /** The folder of static pod manifests, as `Place.via` sees it. It is only listed there. */
+  readonly manifests: string;
+  /** The file names of the control plane's manifests, which are not data. */
+  readonly ownManifests: readonly string[];
+  /** The node's cgroup, if `Place.via` also sees those of other nodes. */
+  readonly cgroup?: string;
+  /** False if the node's pods run no programs, so that its host paths hold no data. */
+  readonly hasContainers: boolean;
+  open(): Promise<NodeFiles>;
+}
+
+/** Access to the file system of a node, which need not be running. */
+export interface NodeFiles {
+  readonly via: readonly string[];
+  /** The paths at which the node mounts files of the host. */
+  readonly hostMounts: readonly string[];
+  /** The text of the node's `/proc/self/mountinfo`. Empty if `via` does not lead into the node's mounts. */
+  readonly mountInfo: string;
+  /** Returns the folder that stands for a part of the node's file system, and the rest of the path. */
+  locate(path: string): { readonly root: string; readonly rest: string };
+  /** Reports whether the node has files at a path on its root file system that `via` cannot reach. */
+  hides?(path: string): Promise<boolean>;
+}
+
+/** Writes these entries of the folder to a new archive. Options of tar may precede the entries. */
 export async function pack(place: Place, entries: readonly string[], file: string): Promise<void> {
   await using archive = await open(file, 'wx', 0o600);
   const words = ['tar', '--numeric-owner', ...EXACT.create, '-C', place.path, '-cf', '-'];
   await runAt(place, [...words, ...entries], { output: archive });
-  await archive.sync();
 }
 
-/** Extracts these entries, or all if the list is empty. Creates the folder if it is missing. */
+/** Extracts these entries durably, or all if the list is empty. Creates the folder if it is missing. */
 export async function unpack(place: Place, entries: readonly string[], file: string): Promise<void> {
   await using archive = await open(file);
-  const script = 'mkdir -p "$0" && exec tar --numeric-owner -C "$0" -xpf - "$@"';
+  const script = 'mkdir -p "$0" && tar --numeric-owner -C "$0" -xpf - "$@" && sync -f "$0"';
   await runAt(place, ['sh', '-c', script, place.path, ...EXACT.extract, ...entries], { input: archive });
 }
 
@@ -48,8 +74,14 @@ export async function runAt(
   throw new Error(`volume data (${place.name}): ${serious ?? `exit code ${code}`}`);
 }
 
-const XATTRS = ['--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];
-/** With these options GNU tar preserves sparse files and extended attributes, except SELinux labels, which are specific to the host. */
+const XATTRS = [
+  '--xattrs',
+  '--xattrs-include=*',
+  '--xattrs-exclude=security.selinux',
+  '--xattrs-exclude=trusted.overlay.*',
+  '--xattrs-exclude=user.overlay.*',
+];
+/** With these options GNU tar preserves sparse files, and the extended attributes that are not specific to the host. */
 export const EXACT = { create: ['--format=posix', '--sparse', ...XATTRS], extract: XATTRS } as const;
-/** Matches the tar warnings that are expected, because pods keep writing while their data is read. */
-export const HARMLESS = /changed as we read it|removed before we read it|File shrank by|socket ignored/;
+/** Matches the tar warnings about sockets, and about changes, which the caller finds by comparing digests. */
+const HARMLESS = /changed as we read it|removed before we read it|File shrank by|socket ignored/;

@@ -15,7 +15,7 @@ export {
   withMachineSettings,
   writeDaemonConfig,
 } from '../folder/engine-config.ts';
-export { EXACT, HARMLESS } from '../drivers/volume-archive.ts';
+export { EXACT } from '../drivers/volume-archive.ts';
 export { flushLab } from '../drivers/flush.ts';
 export { takeCreationLock, withRemovalLock } from '../folder/locks.ts';
 export { readProxyFiles, recordedMarks, recordMarks, writeNodeFiles } from '../folder/node-files.ts';

@@ -1,12 +1,16 @@
 /** Saves and resets. */
 export { objectOf, type Objects, valueOf } from '../saves/core/objects.ts';
+export { copyData, type DataCopy, FOLDER_ARCHIVE, requireCopyable } from '../saves/copy-data.ts';
+export { declaredPaths, pathOfVolume } from '../saves/core/data-folders.ts';
+export { listData, type StoredData } from '../saves/lab-data.ts';
+export { DataRestore } from '../saves/restore-data.ts';
 export { goBack } from '../saves/go-back.ts';
 export { labSite } from '../saves/lab-site.ts';
 export { isTurnTaken, takeTurn } from '../lock.ts';
 export { resetLab } from '../saves/reset-lab.ts';
-export { saveFirstReady, saveLab, saveWhenReady } from '../saves/save.ts';
-export { FIRST_READY, requireSaveName, type Save, SaveFolder } from '../saves/save-folder.ts';
+export { readDataObjects, saveFirstReady, saveLab, saveWhenReady } from '../saves/save.ts';
+export { FIRST_READY, isDataCopy, requireSaveName, type Save, SaveFolder } from '../saves/save-folder.ts';
 export type { Site } from '../saves/site.ts';
 export { type KeyValue, type Ranged, StoreGateway } from '../saves/store-gateway.ts';
 export { type UndoOptions } from '../saves/undo.ts';
-export { pack, type Place, runAt, unpack } from '../drivers/volume-archive.ts';
+export { type Place, unpack } from '../drivers/volume-archive.ts';

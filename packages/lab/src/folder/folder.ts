@@ -174,10 +174,6 @@ export class LabFolder {
     const { version = 1, migrations = 0 } = state ?? attempt(() => JSON.parse(text) as Versions | null) ?? {};
     if (version > 1 || migrations > MIGRATIONS.length)
       throw new Error(`lab "${this.name}" is from a newer version of kubelab: update kubelab to use it`);
-    if (state?.isRestoring === true)
-      throw new Error(
-        `lab "${this.name}" is not completely restored: repeat "kubelab restore", or run "kubelab down --name ${this.name}"`,
-      );
     if (state !== undefined) return state;
     const path = join(this.path, STATE_FILE);
     throw new Error(`${path} is damaged: run "kubelab down --name ${this.name}" and create the lab again`);

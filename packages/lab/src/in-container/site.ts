@@ -26,8 +26,9 @@ export function containerSite(lab: RunningLab, containers: () => Promise<Contain
     },
     places: async () =>
       placesInContainers(
-        (await nodes()).map(({ member, id, state }) => ({
+        (await nodes()).map(({ member, id, state, hosted }) => ({
           name: member,
+          hosted,
           container: id,
           isRunning: state === 'running',
         })),

@@ -4,9 +4,12 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, symlink, writeF
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { saveFiles, VolumeRestore } from './claim-files.ts';
+import type { Place } from '../drivers/volume-archive.ts';
+import { VolumeRestore } from './claim-files.ts';
+import { copyData } from './copy-data.ts';
 
 const skip = process.platform !== 'linux' && 'needs Linux';
+const saveFiles = async (places: Place[], folder: string) => (await copyData(places, [], folder)).volumes;
 const FILE = 'two\nlines';
 
 /** Creates and saves four volumes, then changes two, removes one and adds a fifth. */

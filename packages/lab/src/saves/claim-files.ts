@@ -4,11 +4,14 @@
  */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { pack, type Place, runAt, unpack } from '../drivers/volume-archive.ts';
+import { type Place, runAt, unpack } from '../drivers/volume-archive.ts';
 
-/** Maps each volume to a digest of its files' names, sizes, times, modes and owners. */
+/** Maps each volume to the digest of its files. */
 type Digests = Readonly<Record<string, string>>;
 export type DigestsByPlace = Readonly<Record<string, Digests>>;
+
+/** The end of a `find` command that prints a digest of the files' names, sizes, times, modes and owners. */
+export const DIGEST_OF_FILES = `-type s -o -type d -printf '%p %m %U %G\\0' -o -printf '%p %y %m %U %G %s %T@ %l\\0' | sort -z | sha256sum`;
 
 /**
  * A script that prints a digest of each volume. It first recovers any volume that an interrupted reset left in a staging folder.
@@ -32,7 +35,7 @@ done
 for volume in pvc-*; do
   [ -d "$volume" ] || continue
   printf '%s ' "$volume"
-  find "$volume" -type s -o -type d -printf '%p %m %U %G\\0' -o -printf '%p %y %m %U %G %s %T@ %l\\0' | sort -z | sha256sum
+  find "$volume" ${DIGEST_OF_FILES}
 done`;
 /**
  * A script that replaces each `+volume` argument with its staged copy, and removes each `-volume`. It first detaches a block volume's loop
@@ -54,25 +57,13 @@ for word; do
     mv -T "$staging/$volume" "$volume" || exit 2
   fi
 done
+sync -f . || exit 2
 rm -rf --one-file-system "$staging"
 exit 0`;
 /** Matches the handles of the volumes that the built-in storage classes create. */
 export const HANDLE = /^pvc-[0-9a-f-]+$/;
 
 export const archiveOf = (place: string) => `${place}.tar`;
-
-/** For each node or shared location that has volumes, writes one archive of those volumes into `folder`. */
-export async function saveFiles(places: readonly Place[], folder: string): Promise<DigestsByPlace> {
-  const saved = await atEach(places, async (place) => {
-    // If a file changes after the digest is computed but before the archive is written, every later reset considers the volume changed.
-    // That is harmless.
-    const digests = await digestsAt(place);
-    if (Object.keys(digests).length === 0) return [];
-    await pack(place, Object.keys(digests), join(folder, archiveOf(place.name)));
-    return [[place.name, digests] as const];
-  });
-  return Object.fromEntries(saved);
-}
 
 export interface ChangedVolumes {
   readonly place: Place;
@@ -153,7 +144,7 @@ export async function digestsAt(place: Place, ownStaging = ''): Promise<Digests>
  * Runs `work` on all items concurrently. It waits for every call even if one fails, so that no process is still writing when the caller
  * cleans up.
  */
-async function atEach<T, R>(things: readonly T[], work: (thing: T) => Promise<R[]>): Promise<R[]> {
+export async function atEach<T, R>(things: readonly T[], work: (thing: T) => Promise<R[]>): Promise<R[]> {
   const running = things.map(work);
   // This only waits. The next line throws the first error.
   await Promise.allSettled(running);

@@ -1,23 +1,24 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import type { Pod } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
 import { freezePods } from './freeze-pods.ts';
 
 const skip = process.platform !== 'linux' && 'needs Linux';
-const PLACES = ['node-1', 'node-2', 'shared'].map((name) => ({ name, path: '', via: [] }));
-const pod = (uid: string, nodeName: string): Pod => ({
-  apiVersion: 'v1',
-  kind: 'Pod',
-  metadata: { name: uid, uid, creationTimestamp: '', resourceVersion: '1' },
-  spec: { nodeName, containers: [] },
-});
-/** The pod on node-2 has no cgroup. */
-const PODS = [pod('a', 'node-1'), pod('b', 'node-1'), pod('d', 'node-2')];
+const node = {
+  manifests: '',
+  ownManifests: [],
+  hasContainers: true,
+  cgroup: 'node-1',
+  open: () => assert.fail(),
+};
+const PLACE = { name: 'node-1', path: '', via: [], node };
+/** The last pod has no cgroup. */
+const UIDS = ['a', 'b', 'd'];
 
 async function fakeCgroups(t: TestContext, hierarchy: string, file: string) {
   const root = await mkdtemp(join(tmpdir(), 'kubelab-cgroups-'));
@@ -25,6 +26,8 @@ async function fakeCgroups(t: TestContext, hierarchy: string, file: string) {
   const paths = ['poda', 'burstable/podb', 'podc'].map((group) =>
     join(root, hierarchy, 'node-1/kubepods', group, file),
   );
+  // A lab that was restored from a backup has pods with the same UIDs.
+  paths.push(join(root, hierarchy, 'copy/kubepods/poda', file));
   for (const path of paths) {
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, 'untouched');
@@ -42,28 +45,27 @@ for (const [version, hierarchy, file, frozen, thawed] of [
   test(`only the given pods are frozen and thawed with cgroup ${version}`, { skip }, async (t) => {
     const { root, states } = await fakeCgroups(t, hierarchy, file);
     {
-      await using _frozen = await freezePods(PLACES, PODS, { cgroups: root, warn: assert.fail });
-      assert.deepEqual(await states(), [frozen, frozen, 'untouched']);
+      await using _frozen = await freezePods(PLACE, UIDS, { cgroups: root });
+      assert.deepEqual(await states(), [frozen, frozen, 'untouched', 'untouched']);
     }
-    assert.deepEqual(await states(), [thawed, thawed, 'untouched']);
+    assert.deepEqual(await states(), [thawed, thawed, 'untouched', 'untouched']);
   });
 
-test('warns if the pods were thawed before the copy finished', { skip }, async (t) => {
-  const { root, states } = await fakeCgroups(t, '', 'cgroup.freeze');
-  const warnings: string[] = [];
-  {
-    const warn = (line: string) => void warnings.push(line);
-    await using _frozen = await freezePods(PLACES, PODS, { cgroups: root, seconds: 0.05, warn });
-    await eventually('the pods are thawed', async () => (await states()).join() === '0,0,untouched');
-  }
-  assert.match(warnings.join(), /^warning: the pods on node-1 resumed after 0.05 s/);
+test('the processes of frozen pods can be killed instead of resumed', { skip }, async (t) => {
+  const { root } = await fakeCgroups(t, '', 'cgroup.freeze');
+  const child = spawn('sleep', ['60']);
+  await writeFile(join(root, 'node-1/kubepods/poda/cgroup.procs'), `0\n${child.pid}\n`);
+  const exit = once(child, 'exit');
+
+  await (await freezePods(PLACE, UIDS, { cgroups: root, kills: true }))[Symbol.asyncDispose]();
+  assert.deepEqual(await exit, [null, 'SIGKILL']);
 });
 
 test('pods are thawed if the process that froze them is killed', { skip }, async (t) => {
   const { root, states } = await fakeCgroups(t, '', 'cgroup.freeze');
   const script = `import { freezePods } from ${JSON.stringify(import.meta.resolve('./freeze-pods.ts'))};
-    await freezePods(...${JSON.stringify([PLACES, PODS, { cgroups: root }])});
+    await freezePods(...${JSON.stringify([PLACE, UIDS, { cgroups: root }])});
     process.kill(process.pid, 'SIGKILL');`;
   assert.equal(spawnSync(process.execPath, ['--input-type=module', '--eval', script]).signal, 'SIGKILL');
-  await eventually('the pods are thawed', async () => (await states()).join() === '0,0,untouched');
+  await eventually('the pods are thawed', async () => (await states()).join() === '0,0,untouched,untouched');
 });

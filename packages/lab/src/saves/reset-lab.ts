@@ -9,13 +9,14 @@ import { listNames } from '../core/member-ranges.ts';
 import { describeLab } from '../core/description.ts';
 import { apiAddress, type MemberPlan } from '../core/plan.ts';
 import type { OpenLab } from '../drivers/driver.ts';
-import { VolumeRestore } from './claim-files.ts';
 import { nodeOf, NODES, type Objects } from './core/objects.ts';
+import { dataObjects } from './core/volume-users.ts';
 import { labSite } from './lab-site.ts';
 import { changedCnis, restoreCnis } from './node-cni.ts';
 import { changedNodes, restoreConfigurations } from './node-configuration.ts';
 import { findEtcdProblem, renewStore } from './renew-store.ts';
 import { Reset, type ResetOptions, type ResetOutcome } from './reset.ts';
+import { DataRestore } from './restore-data.ts';
 import type { Save } from './save-folder.ts';
 import {
   laterNodes,
@@ -59,7 +60,7 @@ export async function resetLab(
   const later = laterNodes(lab, save);
   const revived: Revived[] = [...(await site.revive(later.map(({ name }) => name)))];
   if (revived.length > 0) tell(`started again: ${listNames(revived.map(({ name }) => name))}`);
-  await using files = new VolumeRestore(save.volumes, site.saves.dataOf(save));
+  await using files = new DataRestore(save, site.saves.dataOf(save), dataObjects(saved));
   const members = lab.plan.members.filter((member) => !later.includes(member));
   const places = await labSite({ ...lab, plan: { ...lab.plan, members } }).places();
   const changed = await files.stage(places).catch((error: unknown) => {
@@ -126,9 +127,11 @@ export async function resetLab(
     saved = await completion.complete(saved, live);
   }
 
+  const dataCount = changed.volumes.length + changed.folders.length;
+  const discarded = later.map(({ name }) => name);
   const changesMore =
-    changed.length + later.length + removedNodes(lab, save).length + edited.length + cnis.size > 0;
-  return await withUndo(site, { name: save.name, objects: saved, changesMore }, undo, async () => {
+    dataCount + later.length + removedNodes(lab, save).length + edited.length + cnis.size > 0;
+  return await withUndo(site, { name: save.name, objects: saved, changesMore, discarded }, undo, async () => {
     lab = await withoutLaterNodes(lab, save);
     await reconfigure(edited);
     // If this lab does not support rebuilding etcd, allow the reset's full timeout for etcd to respond, because its static pod may have to

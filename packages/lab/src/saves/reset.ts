@@ -13,7 +13,6 @@ import { isNodeReady } from '@kubelab/api/conditions';
 import { rfc3339 } from '@kubelab/component-base';
 import type { MemberKind } from '../core/plan.ts';
 import { logFault, logResetWrites } from '../fault-log.ts';
-import type { VolumeRestore } from './claim-files.ts';
 import {
   type Change,
   deletionMark,
@@ -42,6 +41,7 @@ import {
   type Stored,
 } from './core/objects.ts';
 import { endPods, POLL_MS } from './end-pods.ts';
+import type { DataRestore } from './restore-data.ts';
 import type { Revived, Site } from './site.ts';
 import { StoreCopy, valuesOf } from './store-copy.ts';
 import { operationOf, type StoreGateway } from './store-gateway.ts';
@@ -51,7 +51,7 @@ export interface ResetOptions {
   readonly store: StoreGateway;
   readonly saved: Objects;
   /** If absent, volume data is not restored. */
-  readonly files?: VolumeRestore;
+  readonly files?: DataRestore;
   /**
    * The members that were started, resumed or reconnected for this reset. `sinceMs` is the time at which the reset began to bring them
    * back.
@@ -69,6 +69,8 @@ export interface ResetOutcome {
   readonly objectCount: number;
   readonly startedPodCount: number;
   readonly volumeCount: number;
+  /** The folders, as `node:path`, with files that the save has no record of. Those files were left as they are. */
+  readonly left: readonly string[];
   /** The keys that could not be restored, because a client overwrote them after every attempt. */
   readonly contested: readonly string[];
 }
@@ -124,12 +126,12 @@ export class Reset {
     try {
       const clear = () => this.#clear(() => this.#awaitNodes(revived, sinceMs));
       await (cni === undefined || cni.nodes.length === 0 ? clear() : this.#restoreCni(cni, clear));
-      const volumeCount = await this.#putFilesBack();
+      const data = await this.#putFilesBack();
       const contested = await this.#converge();
       await this.#putEventsBack();
       const revisions = [this.#firstRevision ?? 0, this.#live.revision] as const;
       await logResetWrites(dirname(site.saves.path), { atMs: this.#options.sinceMs, revisions });
-      return { objectCount: this.#changed.size, startedPodCount: this.#created.size, volumeCount, contested };
+      return { objectCount: this.#changed.size, startedPodCount: this.#created.size, ...data, contested };
     } finally {
       await this.#release?.();
     }
@@ -278,17 +280,18 @@ export class Reset {
    * Restores the volume data. A running pod would keep the old folder mounted, so pods that use these volumes are stopped first and
    * recreated afterwards.
    */
-  async #putFilesBack(): Promise<number> {
+  async #putFilesBack(): Promise<Pick<ResetOutcome, 'volumeCount' | 'left'>> {
     const { site, saved, files } = this.#options;
-    if (files === undefined) return 0;
+    if (files === undefined) return { volumeCount: 0, left: [] };
     const places = await site.places();
     for (;;) {
       const changed = await files.stage(places);
-      const handles = new Set(changed.flatMap((each) => each.handles));
-      const users = podsUsing(saved, handles).filter((key) => !this.#restart.has(key));
+      const handles = new Set(changed.volumes.flatMap((each) => each.handles));
+      const ofFolders = podsWhere(saved, ({ metadata }) => changed.users.has(metadata.uid));
+      const users = [...podsUsing(saved, handles), ...ofFolders].filter((key) => !this.#restart.has(key));
       if (users.length === 0) {
         await files.swap(changed);
-        return handles.size;
+        return { volumeCount: handles.size + changed.folders.length, left: changed.left };
       }
       // Terminate these pods and then compare the volumes again, because the pods may change other volumes before they exit.
       for (const key of users) this.#restart.add(key);

@@ -6,7 +6,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { eachDiskFault } from '@kubelab/component-base/testing';
-import { saveFiles } from './claim-files.ts';
+import { copyData } from './copy-data.ts';
 import { takeTurn } from '../lock.ts';
 import { requireSaveName, SaveFolder } from './save-folder.ts';
 
@@ -23,7 +23,7 @@ const facts = (value: string) => ({
   nodes: { 'node-1': {} },
   objects: new Map([['/registry/a', { value }]]),
 });
-const noFiles = () => Promise.resolve({});
+const noFiles = () => Promise.resolve({ volumes: {} });
 
 test('SAVE-1 a failed save keeps the previous save of that name, and a successful one replaces it completely', async (t) => {
   const folder = await newFolder(t);
@@ -68,8 +68,8 @@ test('rejects a save that has a newer format, is damaged, or refers to other fol
     return folder.read('one');
   };
   await assert.rejects(
-    readAs(JSON.stringify({ ...save, version: 2 })),
-    /has format version 2, which needs a newer kubelab/,
+    readAs(JSON.stringify({ ...save, version: 3 })),
+    /has format version 3, which needs a newer kubelab/,
   );
   const changes = [
     { data: '../..' },
@@ -147,7 +147,7 @@ test('a truncated, changed or missing volume archive is detected, even in a save
     await mkdir(join(place.path, volume), { recursive: true });
     await writeFile(join(place.path, volume, 'rows'), 'precious');
   }
-  const save = await folder.write(facts('YQ=='), (into) => saveFiles([place], into));
+  const save = await folder.write(facts('YQ=='), (into) => copyData([place], [], into));
   const { checksums: _, ...older } = save;
   const file = join(folder.dataOf(save), 'node-1.tar');
   const whole = await readFile(file);

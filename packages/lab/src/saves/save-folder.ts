@@ -1,17 +1,20 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import { attempt, errorMessage, ifMissing, nearest, UsageError } from '@kubelab/component-base';
+import { makeFolder, renameDurably, syncFiles, syncFolder } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { isNodeName } from '../core/node-names.ts';
 import type { NodeSettings } from '../core/settings.ts';
 import { isSystemError } from '../files.ts';
-import { archiveOf, type DigestsByPlace } from './claim-files.ts';
+import { archiveOf } from './claim-files.ts';
+import { type DataCopy, FOLDER_ARCHIVE, type SavedFolder } from './copy-data.ts';
+import { isDataPath } from './core/data-folders.ts';
 import type { Objects } from './core/objects.ts';
 import type { NodeCnis } from './node-cni.ts';
 import type { NodeConfigurations } from './node-configuration.ts';
@@ -22,9 +25,10 @@ export const FIRST_READY = 'first-ready';
 export const BEFORE_RESET = 'before-reset';
 
 /** A save's metadata, stored in `<name>.json`. */
-export interface Save {
+export interface Save extends DataCopy {
   readonly format: 'kubelab-save';
-  readonly version: 1;
+  /** Version 2 is only used if there are `folders`, which an earlier kubelab would not restore. */
+  readonly version: 1 | 2;
   readonly name: string;
   readonly madeAt: string;
   readonly revision: number;
@@ -35,7 +39,6 @@ export interface Save {
   readonly configurations?: NodeConfigurations;
   /** The CNI plugins of the nodes that were running. Only set in labs with `--cni none`. */
   readonly cnis?: NodeCnis;
-  readonly volumes: DigestsByPlace;
   /** The name of the folder that contains the objects and the volume archives. It is next to the save's JSON file. */
   readonly data: string;
   /** The SHA-256 of each file in that folder. Saves of earlier versions have none. */
@@ -82,7 +85,7 @@ export class SaveFolder {
   async read(name: string): Promise<Save> {
     await this.#require(name);
     const save = await this.#parse(name);
-    if (save?.format === 'kubelab-save' && save.version !== 1)
+    if (save?.format === 'kubelab-save' && save.version !== 1 && save.version !== 2)
       throw new Error(
         `the save "${name}" has format version ${String(save.version)}, which needs a newer kubelab`,
       );
@@ -123,7 +126,8 @@ export class SaveFolder {
     const archives = Object.entries(save.volumes).map(
       ([place, digests]) => [archiveOf(place), digests] as const,
     );
-    for (const [file, digests] of [[OBJECTS, {}] as const, ...archives])
+    const others = [OBJECTS, ...(save.folders ?? []).map(({ archive }) => archive)];
+    for (const [file, digests] of [...others.map((name) => [name, {}] as const), ...archives])
       await check(join(this.dataOf(save), file), file, Object.keys(digests)).catch((error: unknown) => {
         throw unusable(save, file, error);
       });
@@ -136,7 +140,7 @@ export class SaveFolder {
   /** Writes a save, replacing any save with the same name. `addFiles` writes the volume archives into the folder that is passed to it. */
   async write(
     { objects, ...facts }: SaveContents,
-    addFiles: (folder: string) => Promise<DigestsByPlace>,
+    addFiles: (folder: string) => Promise<DataCopy>,
   ): Promise<Save> {
     const others = (await this.names()).filter((name) => name !== facts.name && name !== BEFORE_RESET);
     if (facts.isUndo !== true && others.length >= SAVES_MAX)
@@ -146,7 +150,7 @@ export class SaveFolder {
       );
     const data = randomUUID();
     const folder = this.dataOf({ data });
-    const privately = { mode: 0o600, flush: true };
+    const privately = { mode: 0o600 };
     const replaced = await this.#dataNamed(facts.name);
     // Remove leftover data first, because an interrupted save may have filled the disk.
     await this.#sweep();
@@ -154,17 +158,19 @@ export class SaveFolder {
       await mkdir(folder, { mode: 0o700 });
       const text = JSON.stringify([...objects].map(([key, { value }]) => [key, value]));
       await writeFile(join(folder, OBJECTS), await promisify(gzip)(text, { level: 1 }), privately);
-      const volumes = await addFiles(folder);
+      const copy = await addFiles(folder);
       let bytes = 0;
       const checksums: Record<string, string> = {};
       for (const file of await readdir(folder)) {
         bytes += (await stat(join(folder, file))).size;
         checksums[file] = await checksumOf(join(folder, file));
       }
-      const head = { format: 'kubelab-save', version: 1, madeAt: new Date().toISOString() } as const;
-      const save = { ...head, ...facts, objectCount: objects.size, bytes, volumes, data, checksums };
+      const version = (copy.folders ?? []).length > 0 ? 2 : 1;
+      const head = { format: 'kubelab-save', version, madeAt: new Date().toISOString() } as const;
+      const save = { ...head, ...facts, objectCount: objects.size, bytes, ...copy, data, checksums };
       await writeFile(join(folder, 'save'), JSON.stringify(save), privately);
-      await rename(join(folder, 'save'), this.#fileOf(save.name)); // SAVE-1
+      await syncFiles([folder, ...(await readdir(folder)).map((file) => join(folder, file))]);
+      await renameDurably(join(folder, 'save'), this.#fileOf(save.name)); // SAVE-1
       return save;
     } finally {
       await this.#sweep(data, replaced);
@@ -177,13 +183,14 @@ export class SaveFolder {
     await this.#require(name);
     const data = await this.#dataNamed(name);
     await rm(this.#fileOf(name));
+    await syncFolder(this.path);
     await this.#sweep(data);
   }
 
   /** Renames a save. An existing save with the new name is overwritten. */
   async rename(from: string, to: string): Promise<void> {
     const replaced = await this.#dataNamed(to);
-    await rename(this.#fileOf(from), this.#fileOf(to));
+    await renameDurably(this.#fileOf(from), this.#fileOf(to));
     await this.#sweep(replaced);
   }
 
@@ -193,9 +200,10 @@ export class SaveFolder {
   }
 
   async setFirstDue(isDue: boolean): Promise<void> {
-    await mkdir(dirname(this.path), { recursive: true });
-    await mkdir(this.path, { recursive: true, mode: 0o700 });
+    await makeFolder(dirname(this.path));
+    await makeFolder(this.path, { mode: 0o700 });
     await (isDue ? writeFile(this.#dueFile, '') : rm(this.#dueFile, { force: true }));
+    await syncFolder(this.path);
   }
 
   get #dueFile(): string {
@@ -277,16 +285,12 @@ export function requireSaveName(name: string): void {
  * names and member names.
  */
 function isSave(save: Partial<Record<keyof Save, unknown>> | undefined): save is Save {
-  const isTable = (table: unknown): table is object =>
-    typeof table === 'object' && table !== null && Object.values(table).every((row) => row instanceof Object);
   return (
     save?.format === 'kubelab-save' &&
     typeof save.madeAt === 'string' &&
     [save.revision, save.objectCount, save.bytes].every(Number.isSafeInteger) &&
     typeof save.data === 'string' &&
     DATA.test(save.data) &&
-    isTable(save.volumes) &&
-    Object.keys(save.volumes).every((place) => NAME.test(place)) &&
     (save.checksums === undefined || save.checksums instanceof Object) &&
     Object.values(save.configurations ?? {}).every((archive) => typeof archive === 'string') &&
     Object.values(save.cnis ?? {}).every((cni: Partial<NodeCnis[string]> | null) =>
@@ -294,7 +298,27 @@ function isSave(save: Partial<Record<keyof Save, unknown>> | undefined): save is
     ) &&
     isTable(save.nodes) &&
     Object.keys(save.nodes).length > 0 &&
-    Object.keys(save.nodes).every(isNodeName)
+    Object.keys(save.nodes).every(isNodeName) &&
+    isDataCopy(save)
+  );
+}
+
+export function isDataCopy(copy: Partial<Record<keyof DataCopy, unknown>> | undefined): copy is DataCopy {
+  const { volumes, folders = [] } = copy ?? {};
+  const isFolder = ({ node, path, archive = '' }: Partial<SavedFolder>) =>
+    typeof node === 'string' && typeof path === 'string' && isDataPath(path) && FOLDER_ARCHIVE.test(archive);
+  return (
+    isTable(volumes) &&
+    Object.keys(volumes).every((place) => NAME.test(place)) &&
+    Array.isArray(folders) &&
+    isTable(folders) &&
+    folders.every(isFolder)
+  );
+}
+
+function isTable(table: unknown): table is object {
+  return (
+    typeof table === 'object' && table !== null && Object.values(table).every((row) => row instanceof Object)
   );
 }
 

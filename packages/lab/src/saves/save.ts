@@ -1,9 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import type { KubeObject } from '@kubelab/api';
 import { isNodeReady } from '@kubelab/api/conditions';
 import { harmless } from '@kubelab/component-base/errors';
 import { marksPatch } from '../core/node-marks.ts';
-import { HANDLE, saveFiles } from './claim-files.ts';
-import { podsUsing } from './core/differences.ts';
+import { copyData, requireCopyable } from './copy-data.ts';
+import { declaredPaths, isDataPath } from './core/data-folders.ts';
 import {
   EVENTS,
   LEASES,
@@ -11,18 +12,17 @@ import {
   NODES,
   objectOf,
   type Objects,
-  podOf,
   type Stored,
   toSave,
   under,
   VOLUMES,
 } from './core/objects.ts';
-import { freezePods } from './freeze-pods.ts';
+import { dataObjects, mayNameData } from './core/volume-users.ts';
 import { takeTurn } from '../lock.ts';
 import { FIRST_READY, requireSaveName, type Save, type SaveContents } from './save-folder.ts';
 import type { Site } from './site.ts';
 import { StoreCopy } from './store-copy.ts';
-import { StoreGateway } from './store-gateway.ts';
+import { type GatewayAccess, StoreGateway } from './store-gateway.ts';
 import type { Place } from '../drivers/volume-archive.ts';
 
 const NAMESPACES = '/registry/namespaces/';
@@ -39,18 +39,25 @@ const POLL_MS = 50;
 const NODES_POLL_MS = 250;
 const RETRY_MS = 1000;
 
+export interface SaveOptions {
+  readonly onWait?: () => void;
+  /** If true, the save leaves out the volumes that cannot be copied, instead of failing. */
+  readonly isPartial?: boolean | undefined;
+}
+
 /**
  * Saves the API objects as of a single etcd revision and the list of nodes, and then saves the volume data. Only etcd has to be running.
  */
 export async function saveLab(
   site: Site,
   name: string,
-  onWait?: () => void,
-  warn?: (line: string) => void,
+  { onWait, isPartial = false }: SaveOptions = {},
 ): Promise<Save> {
   requireSaveName(name);
   await using _turn = await takeTurn(site.saves.path, onWait);
-  return await writeState(site, { ...(await readState(site)), name }, await site.places(), warn);
+  const [state, places] = await Promise.all([readState(site), site.places()]);
+  if (!isPartial) await requireCopyable(places, dataObjects(state.objects), 'kubelab save');
+  return await writeState(site, { ...state, name }, places);
 }
 
 /** Creates the save that `reset` uses by default. */
@@ -65,9 +72,13 @@ export async function saveFirstReady(site: Site, hasGateways: boolean): Promise<
   if (hasGateways) await gatewaysInstalled(copy);
   const state = { objects: await settledObjects(copy), revision: copy.revision, nodes: await site.nodes() };
 
-  // Skip the slow search for volume data on the nodes if there are no PersistentVolumes. Even a new lab can have PersistentVolumes, if its
-  // first `kubelab up` was interrupted.
-  const places = under(VOLUMES, state.objects).length === 0 ? [] : await site.places();
+  // Skip the slow search for data on the nodes, unless an object names some. Even a new lab can have such objects,
+  // if its first `kubelab up` was interrupted.
+  const hasData =
+    under(VOLUMES, state.objects).length +
+      declaredPaths(dataObjects(state.objects)).filter(({ path }) => isDataPath(path)).length >
+    0;
+  const places = hasData ? await site.places() : [];
   await writeState(site, { ...state, name: FIRST_READY }, places);
 }
 
@@ -107,22 +118,24 @@ export async function readState(site: Site): Promise<Omit<SaveContents, 'name'>>
   return { objects, revision: copy.revision, nodes: await site.nodes() };
 }
 
+/** Reads the objects that can name a lab's data. */
+export async function readDataObjects(access: GatewayAccess): Promise<KubeObject[]> {
+  using store = new StoreGateway(access);
+  await store.connect();
+  return dataObjects(await new StoreCopy(store, mayNameData).read());
+}
+
 export async function writeState(
   site: Site,
   contents: SaveContents,
   places: readonly Place[],
-  warn?: (line: string) => void,
 ): Promise<Save> {
   const configurations = await site.configurations?.();
   const cnis = await site.cnis?.();
   const ofNodes = { ...(configurations && { configurations }), ...(cnis && { cnis }) };
-  const { objects } = contents;
-  const users = podsUsing(objects, { has: (handle) => HANDLE.test(handle) });
-  const pods = users.flatMap((key) => podOf(objects.get(key)) ?? []);
-  return site.saves.write({ ...contents, ...ofNodes }, async (folder) => {
-    await using _frozen = await freezePods(places, pods, { warn });
-    return await saveFiles(places, folder);
-  });
+  return site.saves.write({ ...contents, ...ofNodes }, (folder) =>
+    copyData(places, dataObjects(contents.objects), folder),
+  );
 }
 
 /** Creates the first save as soon as all nodes are Ready and have their labels. Used for labs that were not started by `kubelab up`. */

@@ -7,9 +7,12 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, expecting, ifMissing } from '@kubelab/component-base';
+import { syncFolder } from '@kubelab/component-base/durable-files';
 import { isSystemError } from '../files.ts';
+import { uncopiedIn } from './copy-data.ts';
 import { losesWork } from './core/differences.ts';
 import type { Objects } from './core/objects.ts';
+import { dataObjects, describeVolume } from './core/volume-users.ts';
 import { readState, writeState } from './save.ts';
 import { BEFORE_RESET, type SaveFolder } from './save-folder.ts';
 import type { Site } from './site.ts';
@@ -30,6 +33,8 @@ export interface Target {
   readonly objects: Objects;
   /** Whether the reset changes more than API objects, namely volume data or the list of nodes. */
   readonly changesMore: boolean;
+  /** The nodes that the reset removes. */
+  readonly discarded?: readonly string[];
 }
 
 /**
@@ -64,7 +69,7 @@ export async function withUndo<T>(
   let undo: string | undefined;
   try {
     const name = isUndoing || whyKept !== undefined ? await spareName(saves) : BEFORE_RESET;
-    if (options !== undefined && (await saveIfDifferent(site, target, name, options))) undo = name;
+    if (options !== undefined && (await saveIfDifferent(site, target, name))) undo = name;
   } catch (error) {
     const older =
       earlier === undefined ? '' : ` "${BEFORE_RESET}" holds an older state, from ${earlier.madeAt}.`;
@@ -81,27 +86,32 @@ export async function withUndo<T>(
   // If the disk is full, the marker file is created but stays empty. Its existence is enough to keep the undo save
   // from being overwritten.
   if (successor !== unfinished)
-    await writeFile(mark, successor, { flush: true }).catch(expecting('ENOSPC', 'EDQUOT'));
+    await writeFile(mark, successor, { flush: true })
+      .then(() => syncFolder(saves.path))
+      .catch(expecting('ENOSPC', 'EDQUOT'));
   const outcome = await reset().catch((error: unknown) => {
     if (undo !== undefined) options?.tell(`The reset failed. The state before it is saved as "${undo}".`);
     throw error;
   });
   await rm(mark, { force: true });
+  await syncFolder(saves.path);
   if (!(await saves.names()).includes(successor)) return { ...outcome, undo };
   await saves.rename(successor, BEFORE_RESET);
   return { ...outcome, undo: BEFORE_RESET };
 }
 
-async function saveIfDifferent(
-  site: Site,
-  target: Target,
-  name: string,
-  { tell }: UndoOptions,
-): Promise<boolean> {
+async function saveIfDifferent(site: Site, target: Target, name: string): Promise<boolean> {
   const state = await readState(site);
   const nodes = new Set(Object.keys(state.nodes));
   if (!target.changesMore && !losesWork(target.objects, state.objects, nodes)) return false;
-  await writeState(site, { ...state, name, isUndo: true }, await site.places(), tell);
+
+  // A reset does not change the volumes that cannot be copied, unless it removes their node.
+  const places = await site.places();
+  const discarded = places.filter((place) => target.discarded?.includes(place.name));
+  const lost = (await uncopiedIn(discarded, dataObjects(state.objects))).map(describeVolume);
+  if (lost.length > 0) throw new Error(`kubelab cannot copy the data of these volumes: ${lost.join(', ')}`);
+
+  await writeState(site, { ...state, name, isUndo: true }, places);
   return true;
 }
 

@@ -69,6 +69,7 @@ const OWN_FLAGS = new Set([
   'node-capacity',
   'root-dir',
   'private-runtime',
+  'temporary-root',
   'shared-volumes-dir',
   'pod-cidr-file',
   'cluster-cidr',

@@ -37,6 +37,7 @@ import {
   CONTAINER_PATHS,
   type ContainerContext,
   containerName,
+  dataVolumeName,
   containerPaths,
   containerSpec,
   hostContainer,
@@ -352,12 +353,32 @@ export class DockerDriver implements Driver {
 
   async volumePlaces(lab: DriverLab): Promise<Place[]> {
     const states = await this.status(lab);
+    const nodes = membersOf(lab.plan, 'node');
+    // A node that has neither a container nor a volume was never started, or is being removed.
+    for (const node of nodes.filter(({ name }) => !states.has(name))) {
+      const volume = await docker(
+        'volume',
+        'ls',
+        '--quiet',
+        '--filter',
+        `name=${dataVolumeName(lab.plan, node)}`,
+      );
+      if (
+        volume.split('\n').includes(dataVolumeName(lab.plan, node)) ||
+        !describeLab(lab.plan).managesMembers
+      )
+        throw new Error(`cannot read the data of ${node.name}, because it has no container: start it first`);
+    }
+
     return placesInContainers(
-      membersOf(lab.plan, 'node').map((node) => ({
-        name: node.name,
-        container: containerName(lab.plan, node),
-        isRunning: states.get(node.name)?.state === 'running',
-      })),
+      nodes
+        .filter(({ name }) => states.has(name))
+        .map((node) => ({
+          name: node.name,
+          container: containerName(lab.plan, node),
+          isRunning: states.get(node.name)?.state === 'running',
+          hosted: hostedBy(lab.plan, node.name).map(({ name }) => name),
+        })),
     );
   }
 

@@ -2,10 +2,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { failingWith } from '../../run.ts';
-import type { Place } from '../volume-archive.ts';
+import { MANIFESTS } from '@kubelab/api/node-data';
+import { possibleManifests } from '../../core/control-plane-pods.ts';
+import { failingWith, run } from '../../run.ts';
+import type { NodeFiles, Place } from '../volume-archive.ts';
 import { CONTAINER_PATHS, SHARED_VOLUMES, WITHOUT_SELINUX_LABEL } from './containers.ts';
 import { docker, NOT_RUNNING } from './engine.ts';
+import { NODE_MANIFESTS } from './kept-folders.ts';
 import { CONTROLLER_SIGNALS } from './shared-container.ts';
 
 /**
@@ -19,18 +22,53 @@ export async function viaContainer(container: string, isRunning: boolean): Promi
   return ['docker', 'run', ...options, `--volumes-from=${container}`, '--entrypoint=env', image];
 }
 
-export async function placesInContainers(
-  nodes: readonly { readonly name: string; readonly container: string; readonly isRunning: boolean }[],
-): Promise<Place[]> {
-  const path = `${CONTAINER_PATHS.data}/kubelet/volumes`;
+interface NodeContainer {
+  readonly name: string;
+  readonly container: string;
+  readonly isRunning: boolean;
+  /** The members that run as its static pods. */
+  readonly hosted: readonly string[];
+}
+
+export async function placesInContainers(nodes: readonly NodeContainer[]): Promise<Place[]> {
   const own = await Promise.all(
-    nodes.map(async ({ name, container, isRunning }) => ({
-      name,
-      path,
-      via: await viaContainer(container, isRunning),
-    })),
+    nodes.map(async (node): Promise<Place> => {
+      const via = await viaContainer(node.container, node.isRunning);
+      const ownManifests = possibleManifests(node.hosted);
+      return {
+        name: node.name,
+        path: `${CONTAINER_PATHS.data}/kubelet/volumes`,
+        via,
+        node: { manifests: MANIFESTS, ownManifests, hasContainers: true, open: () => filesOf(node, via) },
+      };
+    }),
   );
-  return [...own, ...own.slice(0, 1).map(({ via }) => ({ name: 'shared', path: SHARED_VOLUMES, via }))];
+  const { via } =
+    own[
+      Math.max(
+        nodes.findIndex(({ isRunning }) => isRunning),
+        0,
+      )
+    ] ?? {};
+  return via === undefined ? [] : [...own, { name: 'shared', path: SHARED_VOLUMES, via }];
+}
+
+async function filesOf(
+  { name, container, isRunning }: NodeContainer,
+  via: readonly string[],
+): Promise<NodeFiles> {
+  const [mounts, mountInfo] = await Promise.all([
+    docker('inspect', '--type', 'container', '--format', '{{json .Mounts}}', container),
+    run([...via, 'cat', '/proc/self/mountinfo']),
+  ]);
+  // The engine knows the mounts better than the plan does, because Compose can add others.
+  const hostMounts = (JSON.parse(mounts) as { Type: string; Source: string; Destination: string }[])
+    .filter(({ Type, Source }) => Type === 'bind' && !Source.endsWith(`/data/${name}${NODE_MANIFESTS}`))
+    .map(({ Destination }) => Destination);
+
+  const hides = async (path: string) =>
+    (await docker('diff', container)).split('\n').some((line) => line.startsWith(`A ${path}/`));
+  return { via, hostMounts, mountInfo, locate: (rest) => ({ root: '', rest }), ...(!isRunning && { hides }) };
 }
 
 /** Kills controller managers and schedulers, and returns the function that starts them again. */

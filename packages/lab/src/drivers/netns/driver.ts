@@ -14,6 +14,7 @@ import { ensureAll, failingWith, NOT_INSTALLED, run, tryRun } from '../../run.ts
 import { DOCKER_SOCKET, type DriverLab, type MemberStatus } from '../driver.ts';
 import { ProcessDriver } from '../process-driver.ts';
 import { moveManifestAway, type OnNode, prepareHosts, refuseToCutPod, staticPodLog } from '../static-pods.ts';
+import type { NodeAccess } from '../volume-archive.ts';
 import { addHostRules, removeHostRules } from './host-firewall.ts';
 import { ensureLink, ifNoLink, type LinkEnd } from './links.ts';
 import {
@@ -26,6 +27,7 @@ import {
   portCommand,
   uplinkCommands,
 } from './network.ts';
+import { ownMountsOf, storedFiles } from './node-files.ts';
 import { nodeCgroup } from './node-spec.ts';
 import { hostedStatus, placeManifest } from './static-pods.ts';
 
@@ -131,6 +133,22 @@ export class NetnsDriver extends ProcessDriver {
     await removeMadeFolders(lab, member);
     await detachLoopDevices(lab, member);
     await super.discard(lab, member);
+  }
+
+  protected override nodeAccess(
+    lab: DriverLab,
+    node: MemberPlan,
+  ): Pick<NodeAccess, 'open' | 'cgroup' | 'hasContainers'> {
+    const open = async () => {
+      const pid = (await super.status(lab)).get(node.name)?.pid;
+      const hostMounts = (node.node?.mounts ?? []).map(({ containerPath }) => containerPath);
+      if (pid === undefined) return { hostMounts, ...storedFiles(lab.folder.data(node.name)) };
+
+      const mountInfo = await ownMountsOf(node.name, () => firstProcess(pid));
+      const via = await this.shellCommand(lab, node, []);
+      return { via, hostMounts, mountInfo, locate: (rest: string) => ({ root: '', rest }) };
+    };
+    return { hasContainers: true, cgroup: nodeCgroup(lab, node), open };
   }
 
   async renewNetwork({ plan }: DriverLab, node: MemberPlan): Promise<void> {

@@ -53,9 +53,9 @@ in_memory=
 if overlay base files/root root && mkdir root/.kubelab-probe 2>/dev/null; then
   rmdir root/.kubelab-probe
 else
-  echo "warning: $data cannot hold an overlay: what is written to the node's own files only lasts until it stops" >&2
+  echo "warning: $data cannot hold an overlay: apart from volumes, what is written to the node's files only lasts until it stops" >&2
   in_memory=yes
-  export KUBELAB_KUBELET_LOST_PATH_WARNING="which is lost when the node stops, because KUBELAB_HOME cannot hold an overlay file system"
+  export KUBELAB_KUBELET_TEMPORARY_ROOT=true
   umount root 2>/dev/null
   must umount kept
   must overlay base files/root root

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import type { PodObject } from '../core/types.ts';
+import { namesIn } from '../files.ts';
+import { HostData, isOnRoot } from './host-data.ts';
+
+const MOUNTS = `2 1 8:1 /volumes/a /var/lib/my\\040data rw - ext4 /dev/sda1 rw
+1 0 0:50 / / rw - overlay overlay rw
+3 1 8:1 /volumes/b /mnt rw - ext4 /dev/sda1 rw
+5 1 0:52 / /etc rw - overlay kubelab-node rw
+6 5 8:1 /kubernetes /etc/kubernetes rw - ext4 /dev/sda1 rw
+`;
+
+test('a path is on the root file system unless a volume contains it', () => {
+  for (const path of ['/', '/opt/x', '/mnt2', '/etc/app']) assert.ok(isOnRoot(MOUNTS, path), path);
+  for (const path of ['/mnt', '/mnt/data', '/var/lib/my data/x', '/etc/kubernetes/x'])
+    assert.ok(!isOnRoot(MOUNTS, path), path);
+});
+
+test('a path is recorded once, when a pod can first write to it, unless it is part of the node', async () => {
+  await using folder = await mkdtempDisposable('/tmp/host-data-');
+  const [root, path] = [join(folder.path, 'kubelet'), join(folder.path, 'data')];
+  const hostData = new HostData(root, false);
+  const use = (uid: string, used: string, readOnly = false, annotations = {}) => {
+    const spec = { containers: [{ volumeMounts: [{ name: 'v', readOnly }] }] };
+    return hostData.use({ metadata: { uid, annotations }, spec } as unknown as PodObject, 'v', used);
+  };
+  const records = async () => {
+    const names = await namesIn(join(root, 'host-paths'));
+    return Promise.all(
+      names.map(async (name) => JSON.parse(await readFile(join(root, 'host-paths', name), 'utf8'))),
+    );
+  };
+  await mkdir(path);
+  await writeFile(join(path, 'older'), '');
+
+  for (const own of ['/', '/etc', '/usr/bin', '/proc/self', '/dev/null']) await use('agent', own);
+  await use('etcd', path, false, { 'kubelab.dev/member': 'etcd-1' });
+  await use('reader', path, true);
+  assert.deepEqual(await records(), []);
+
+  await use('writer', path);
+  await writeFile(join(path, 'newer'), '');
+  await use('writer', path);
+  assert.deepEqual(await records(), [{ path, before: ['older'] }]);
+  assert.deepEqual(await namesIn(join(root, 'pods')), ['reader', 'writer']);
+});

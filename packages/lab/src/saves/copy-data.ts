@@ -1,0 +1,153 @@
+/**
+ * Copies a lab's data into archives, for saves and backups.
+ *
+ * DATA-2: the archives show one point in time, or the copy fails. The pods that use the data are frozen, and the
+ * files are compared before and after the copy, because a freeze can fail and other programs can write too.
+ */
+import { readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { KubeObject, PersistentVolume } from '@kubelab/api';
+import { isAtOrBelow } from '@kubelab/api/node-data';
+import { UsageError } from '@kubelab/component-base';
+import { pack, type Place } from '../drivers/volume-archive.ts';
+import { archiveOf, atEach, digestsAt, type DigestsByPlace } from './claim-files.ts';
+import { declaredPaths } from './core/data-folders.ts';
+import { describeVolume, podsOfVolumes, uncopiedVolumes } from './core/volume-users.ts';
+import { freezePods } from './freeze-pods.ts';
+import { findData, type PlaceData } from './lab-data.ts';
+
+export interface SavedFolder {
+  readonly node: string;
+  readonly path: string;
+  readonly digest: string;
+  readonly isFile?: true;
+  /** The name of its archive. */
+  readonly archive: string;
+}
+
+export interface DataCopy {
+  /** The volumes of the built-in storage classes. Each place has one archive. */
+  readonly volumes: DigestsByPlace;
+  /** All other data. Absent in a save from before 0.8.0, which says nothing about it. */
+  readonly folders?: readonly SavedFolder[];
+}
+
+export const FOLDER_ARCHIVE = /^folder_\d+\.tar$/;
+const ATTEMPTS_MAX = 3;
+
+/** Writes the archives into `target`. `objects` include the lab's pods, PersistentVolumes and workloads. */
+export async function copyData(
+  places: readonly Place[],
+  objects: readonly KubeObject[],
+  target: string,
+): Promise<Required<DataCopy>> {
+  for (let attempt = 1; ; attempt++) {
+    const { changed, ...copy } = await copyOnce(
+      await findData(places, declaredPaths(objects)),
+      objects,
+      target,
+    );
+    if (changed.length === 0) return copy;
+    if (attempt === ATTEMPTS_MAX)
+      throw new Error(
+        `cannot make a consistent copy, because files kept changing in ${changed.join(', ')}. ` +
+          'Stop whatever writes there, and try again',
+      );
+
+    for (const file of await readdir(target)) if (file.endsWith('.tar')) await rm(join(target, file));
+  }
+}
+
+/** Throws if some data is stored on the nodes in a form that cannot be copied. `command` has the flag `--partial`. */
+export async function requireCopyable(
+  places: readonly Place[],
+  objects: readonly KubeObject[],
+  command: string,
+): Promise<void> {
+  const names = (await uncopiedIn(places, objects)).map(describeVolume);
+  if (names.length > 0)
+    throw new UsageError(
+      `kubelab cannot copy the data of these volumes: ${names.join(', ')}`,
+      `add --partial to "${command}" to leave them out`,
+    );
+}
+
+/** Returns the volumes whose data these places store, but that a copy of them would lack. */
+export async function uncopiedIn(
+  places: readonly Place[],
+  objects: readonly KubeObject[],
+): Promise<PersistentVolume[]> {
+  const nodes = places.filter(({ node }) => node?.hasContainers === true);
+  const names = nodes.map(({ name }) => name);
+  if (uncopiedVolumes(objects, names, []).length === 0) return [];
+
+  const records = (await findData(nodes, [])).flatMap((data) => data.records);
+  return uncopiedVolumes(objects, names, records);
+}
+
+async function copyOnce(found: readonly PlaceData[], objects: readonly KubeObject[], target: string) {
+  const folders = new Map(await atEach(found, async (data) => [[data, await data.folders()] as const]));
+  const volumes: Record<string, DigestsByPlace[string]> = {};
+  const saved: SavedFolder[] = [];
+  const changed: string[] = [];
+  let archiveCount = 0;
+
+  const copyVolumes = async ({ place }: PlaceData) => {
+    const digests = await digestsAt(place);
+    if (Object.keys(digests).length === 0) return;
+    await pack(place, Object.keys(digests), join(target, archiveOf(place.name)));
+    volumes[place.name] = digests;
+
+    const after = await digestsAt(place);
+    for (const handle of Object.keys(digests))
+      if (after[handle] !== digests[handle]) changed.push(`the volume ${handle}`);
+  };
+  const copyFolders = (data: PlaceData) =>
+    atEach(folders.get(data) ?? [], async ([folder]) => {
+      const state = await folder.describe();
+      if (typeof state !== 'object') return [];
+      const archive = `folder_${++archiveCount}.tar`;
+      await folder.pack(state, join(target, archive));
+      const { digest, isFile } = state;
+      saved.push({ node: folder.node, path: folder.path, digest, archive, ...(isFile && { isFile }) });
+
+      if (!isDeepStrictEqual(await folder.describe(), state)) changed.push(folder.name);
+      return [];
+    });
+
+  // All pods are frozen before anything is read. A node's pods resume once its data and the shared data are copied.
+  const hasData = found.some((data) => data.handles.length + (folders.get(data)?.length ?? 0) > 0);
+  await using cleanup = new AsyncDisposableStack();
+  const freezes = new Map(
+    await atEach(hasData ? found : [], async (data) => {
+      const paths = (folders.get(data) ?? []).map(([{ path }]) => path);
+      const uids = usersOf(data, objects, { paths, hasClaims: true });
+      return [[data, cleanup.use(await freezePods(data.place, uids))] as const];
+    }),
+  );
+  const shared = found.filter(({ place }) => place.node === undefined).map(copyVolumes);
+  await atEach(found, async (data) => {
+    const own = data.place.node === undefined ? [] : [copyVolumes(data), copyFolders(data)];
+    await atEach([...shared, ...own], async (step) => [await step]);
+    await freezes.get(data)?.[Symbol.asyncDispose]();
+    return [];
+  });
+
+  return { volumes, folders: saved, changed };
+}
+
+/**
+ * Returns the UIDs of the node's pods that use these paths or, with `hasClaims`, any other claim. The kubelet's
+ * notes also cover static pods, symbolic links and pods that are newer than `objects`.
+ */
+export function usersOf(
+  { place, users }: PlaceData,
+  objects: readonly KubeObject[],
+  { paths, hasClaims }: { readonly paths: readonly string[]; readonly hasClaims: boolean },
+): string[] {
+  const isAffected = (used: string | undefined) =>
+    used === undefined ? hasClaims : paths.some((path) => isAtOrBelow(used, path) || isAtOrBelow(path, used));
+  const all = [...users, ...podsOfVolumes(objects, place.name)];
+  return [...new Set(all.filter(({ path }) => isAffected(path)).map(({ uid }) => uid))];
+}

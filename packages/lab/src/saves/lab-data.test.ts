@@ -1,0 +1,251 @@
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { suite, test, type TestContext } from 'node:test';
+import type { KubeObject } from '@kubelab/api';
+import { type HostPathRecord, MANIFESTS } from '@kubelab/api/node-data';
+import type { Place } from '../drivers/volume-archive.ts';
+import { copyData, type DataCopy, requireCopyable } from './copy-data.ts';
+import { declaredPaths } from './core/data-folders.ts';
+import { listData } from './lab-data.ts';
+import { DataRestore } from './restore-data.ts';
+
+const object = (kind: string, spec: object, name = 'one') =>
+  ({ kind, metadata: { name, uid: name, namespace: 'default' }, spec }) as unknown as KubeObject;
+const podSpec = (path: string, readOnly = false) => ({
+  containers: [{ volumeMounts: [{ name: 'v', readOnly }] }],
+  volumes: [{ name: 'v', hostPath: { path } }],
+});
+
+/** A node whose root file system is a folder. `mounts` are the host's, and `points` are other file systems. */
+async function fakeNode(t: TestContext, { mounts = [] as string[], points = [] as string[] } = {}) {
+  const home = await mkdtemp(join(tmpdir(), 'kubelab-data-'));
+  t.after(() => rm(home, { recursive: true }));
+  const [root, kubelet] = [join(home, "a node's root"), join(home, 'kubelet')];
+  const mountInfo = points.map((point) => `1 1 0:1 / ${point} rw - tmpfs tmpfs rw`).join('\n');
+  const place: Place = {
+    name: 'node-1',
+    path: join(kubelet, 'volumes'),
+    via: [],
+    node: {
+      manifests: root + MANIFESTS,
+      ownManifests: ['etcd.yaml'],
+      hasContainers: true,
+      open: async () => ({ via: [], hostMounts: mounts, mountInfo, locate: (rest) => ({ root, rest }) }),
+    },
+  };
+  const put = (file: string, text: string) => {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
+  };
+
+  return {
+    home,
+    root,
+    place,
+    write(files: Record<string, string>) {
+      for (const [path, text] of Object.entries(files)) put(root + path, text);
+    },
+    record(path: string, more: Partial<HostPathRecord> = {}) {
+      const name = `${createHash('sha256').update(path).digest('hex')}.json`;
+      put(join(kubelet, 'host-paths', name), `${JSON.stringify({ path, before: [], ...more })}\n`);
+    },
+    files: () =>
+      Object.fromEntries(
+        readdirSync(root, { recursive: true, withFileTypes: true })
+          .filter((entry) => entry.isFile())
+          .map(({ parentPath, name }) => join(parentPath, name))
+          .map((file) => [file.slice(root.length), readFileSync(file, 'utf8')]),
+      ),
+    async save(objects: KubeObject[] = []) {
+      const folder = await mkdtemp(join(home, 'save-'));
+      return { folder, copy: (await copyData([place], objects, folder)) as DataCopy };
+    },
+    async reset({ folder, copy }: { folder: string; copy: DataCopy }) {
+      await using files = new DataRestore(copy, folder, []);
+      const changes = await files.stage([place]);
+      await files.swap(changes);
+      return { changed: changes.folders.map(({ folder: { path } }) => path).toSorted(), left: changes.left };
+    },
+  };
+}
+
+suite("a lab's data", { skip: process.platform !== 'linux' && 'needs Linux' }, () => {
+  test('a reset restores folders, single files and manifests, and a second one changes nothing', async (t) => {
+    const node = await fakeNode(t);
+    const odd = '/data/[a] *\n"b';
+    const saved = {
+      [`${odd}/x/y`]: '1',
+      '/srv/db.sqlite': '2',
+      [`${MANIFESTS}/web.yaml`]: '3',
+      '/same/a': '4',
+    };
+    node.write(saved);
+    for (const path of [odd, '/srv/db.sqlite', '/same']) node.record(path);
+    const save = await node.save();
+    const { ino } = statSync(`${node.root}/srv/db.sqlite`);
+
+    rmSync(node.root + odd, { recursive: true });
+    node.write({ '/srv/db.sqlite': 'damaged', [`${MANIFESTS}/later.yaml`]: '' });
+    assert.deepEqual(await node.reset(save), { changed: [odd, MANIFESTS, '/srv/db.sqlite'], left: [] });
+    assert.deepEqual(node.files(), saved);
+    assert.equal(statSync(`${node.root}/srv/db.sqlite`).ino, ino);
+    assert.deepEqual((await node.reset(save)).changed, []);
+  });
+
+  test("DATA-1 neither the node's state, nor the host's mounts, nor other file systems are read or changed", async (t) => {
+    const node = await fakeNode(t, { mounts: ['/opt/app/h[o]st/', '/work'], points: ['/opt/nfs'] });
+    const others = [
+      '/etc/passwd',
+      '/opt/cni/bin/a',
+      '/opt/app/h[o]st/a',
+      '/opt/nfs/a',
+      '/work/db/a',
+      `${MANIFESTS}/etcd.yaml`,
+    ];
+    const all = (text: string) => Object.fromEntries(others.map((path) => [path, text]));
+    node.write({ ...all('first'), '/opt/app/a': 'saved', [`${MANIFESTS}/web.yaml`]: 'saved' });
+    for (const path of ['/opt', '/work/db']) node.record(path);
+    const save = await node.save(
+      ['/', '/etc', '/etc/passwd'].map((path) => object('Pod', { ...podSpec(path), nodeName: 'node-1' })),
+    );
+
+    node.write({ ...all('second'), '/opt/app/a': 'damaged', [`${MANIFESTS}/web.yaml`]: 'damaged' });
+    await node.reset(save);
+    assert.deepEqual(node.files(), {
+      ...all('second'),
+      '/opt/app/a': 'saved',
+      [`${MANIFESTS}/web.yaml`]: 'saved',
+    });
+    for (const { archive } of save.copy.folders ?? [])
+      assert.doesNotMatch(readFileSync(join(save.folder, archive), 'latin1'), /first/);
+  });
+
+  test('a folder that was first used after the save loses only what came after the first pod', async (t) => {
+    const node = await fakeNode(t);
+    node.write({ '/data/inner/a': 'saved', '/mnt/prepared': 'mine', '/srv/mine.conf': 'mine' });
+    node.record('/data/inner');
+    const save = await node.save();
+    const before = node.files();
+
+    node.record('/data', { before: ['inner'] });
+    node.record('/mnt', { before: ['prepared'] });
+    node.record('/srv/mine.conf', { before: ['.'] });
+    node.write({ '/data/inner/a': 'damaged', '/data/b/c': 'later', '/mnt/d': 'later' });
+    assert.deepEqual(await node.reset(save), {
+      changed: ['/data', '/data/inner', '/mnt'],
+      left: ['node-1:/mnt', 'node-1:/srv/mine.conf'],
+    });
+    assert.deepEqual(node.files(), before);
+    assert.deepEqual((await node.reset(save)).changed, []);
+  });
+
+  test('a save of an earlier version leaves all folders, and names them', async (t) => {
+    const node = await fakeNode(t);
+    const files = { '/data/a': 'kept', [`${MANIFESTS}/web.yaml`]: 'kept' };
+    node.write(files);
+    node.record('/data');
+    assert.deepEqual(await node.reset({ folder: node.home, copy: { volumes: {} } }), {
+      changed: [],
+      left: ['node-1:/data', `node-1:${MANIFESTS}`],
+    });
+    assert.deepEqual(node.files(), files);
+  });
+
+  test('a reset is rejected before it changes anything if a saved path now leads elsewhere', async (t) => {
+    const mounts: string[] = [];
+    const node = await fakeNode(t, { mounts });
+    node.write({ '/data/a/file': 'saved', '/elsewhere/a/file': 'other' });
+    node.record('/data/a');
+    const save = await node.save();
+
+    rmSync(`${node.root}/data`, { recursive: true });
+    symlinkSync(`${node.root}/elsewhere`, `${node.root}/data`);
+    await assert.rejects(node.reset(save), /node-1:\/data\/a is now behind a symbolic link/);
+    mounts.push('/data');
+    await assert.rejects(node.reset(save), /is now a mount of the host/);
+    assert.equal(readFileSync(`${node.root}/elsewhere/a/file`, 'utf8'), 'other');
+  });
+
+  test('data is found without a record if an object names it, and is recorded where it is restored', async (t) => {
+    const [node, other] = [await fakeNode(t), await fakeNode(t)];
+    node.write({ '/pv/a': '1', '/idle/a': '2', '/read/a': '3', '/far/a': '4' });
+    const save = await node.save([
+      object('PersistentVolume', { local: { path: '/pv/' } }),
+      object('Deployment', { replicas: 0, template: { spec: podSpec('/idle') } }),
+      object('Pod', { ...podSpec('/read', true), nodeName: 'node-1' }),
+      object('Pod', { ...podSpec('/far'), nodeName: 'node-2' }),
+    ]);
+
+    await other.reset(save);
+    assert.deepEqual(other.files(), { '/pv/a': '1', '/idle/a': '2' });
+    assert.deepEqual(await listData([other.place], declaredPaths([])), [
+      { place: 'node-1', handles: [], paths: ['/idle', '/pv'] },
+    ]);
+  });
+
+  test("kept files are read from the kubelet's folder", async (t) => {
+    const node = await fakeNode(t, { points: ['/pv'] });
+    const file = join(node.home, 'kubelet/host-files/pv/x/a');
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, 'saved');
+    node.record('/pv', { isKept: true });
+    node.record('/pv/x');
+    const save = await node.save();
+
+    writeFileSync(file, 'damaged');
+    assert.deepEqual((await node.reset(save)).changed, ['/pv']);
+    assert.equal(readFileSync(file, 'utf8'), 'saved');
+  });
+
+  test('DATA-2 a copy fails if files keep changing, and succeeds if they changed once', async (t) => {
+    const node = await fakeNode(t);
+    const volume = join(node.place.path, 'pvc-1');
+    mkdirSync(volume, { recursive: true });
+    // This prefix writes to the volume whenever tar runs, until it has done so `$1` times.
+    const writer = (count: number) => [
+      'sh',
+      '-c',
+      `case $3 in tar) [ "$(cat "$0/log" 2>/dev/null | wc -l)" -ge ${count} ] || echo >>"$0/log" ;; esac; exec "$@"`,
+      volume,
+    ];
+    const copy = async (count: number) =>
+      copyData([{ ...node.place, via: writer(count) }], [], await mkdtemp(join(node.home, 'save-')));
+
+    assert.deepEqual(Object.keys((await copy(1)).volumes['node-1'] ?? {}), ['pvc-1']);
+    await assert.rejects(copy(100), /cannot make a consistent copy.* the volume pvc-1/);
+  });
+
+  test('volumes on devices, in system folders and of local CSI drivers cannot be copied', async (t) => {
+    const node = await fakeNode(t);
+    node.record('/etc/shop');
+    const on = (name: string) => ({
+      required: {
+        nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }] }],
+      },
+    });
+    const check = (spec: object) =>
+      requireCopyable(
+        [node.place],
+        [object('Node', {}, 'node-1'), object('PersistentVolume', { claimRef: {}, ...spec })],
+        'it',
+      );
+
+    for (const spec of [
+      { local: { path: '/dev/loop3' } },
+      { hostPath: { path: '/usr/share' } },
+      { csi: { driver: 'lvm.example.com' }, nodeAffinity: on('node-1') },
+    ])
+      await assert.rejects(check(spec), /cannot copy the data of these volumes: one \(/);
+    for (const spec of [
+      { hostPath: { path: '/etc/shop' } },
+      { nfs: { server: 'files' } },
+      { local: { path: '/dev/loop3' }, nodeAffinity: on('joined') },
+      { csi: { driver: 'node.storage.kubelab.dev' }, nodeAffinity: on('node-1') },
+    ])
+      await check(spec);
+  });
+});
