@@ -170,7 +170,7 @@ function readMemory(runtime: Fields | undefined, key: string): string | undefine
   return quantity(new Fields({ [key]: size }, 'options.runtime'), key, SETTINGS.nodeMemory.minimum);
 }
 
-/** Parses `/host/path:/path/on/node:ro`. As in Docker, a plain name stands for a volume, which the lab's folder holds. */
+/** Parses `/host/path:/path/on/node:ro`. As in Docker, a plain name stands for a volume. */
 function readVolume(text: string, path: string, args: string, tell: Tell): NodeMount[] {
   const [hostPath = '', containerPath, modes = ''] = text.split(':');
   const target = containerPath ?? hostPath;
@@ -180,8 +180,10 @@ function readVolume(text: string, path: string, args: string, tell: Tell): NodeM
   if (target.startsWith('k3s-')) return [];
   const mount = readMount({ hostPath, containerPath, readOnly: modes.split(',').includes('ro') }, path);
   if (!/^[a-z\d][\w.-]*$/i.test(hostPath)) return [mount];
-  tell(`the volume ${hostPath} is not a Docker volume: it starts empty, and is deleted with the lab`);
-  return [{ ...mount, hostPath: `data/named-volumes/${hostPath}`, isInLab: true }];
+  throw new UsageError(
+    `${path}: "${hostPath}" is a Docker volume, which a lab cannot mount`,
+    `use a folder instead, as in "./${hostPath}:${target}"`,
+  );
 }
 
 /** Parses a port mapping such as `127.0.0.1:8080:80/tcp`, `8080:80`, `80` or `8080-8082:30080-30082`. */

@@ -130,13 +130,11 @@ export function k3sNodeSettings(args: readonly string[], tell: Tell): NodeSettin
 
 /** Ignores the flags that name a file of k3s, unless the user has mounted one in its place. */
 function withoutOwnFiles(flags: readonly ComponentFlag[], mounts: readonly NodeMount[]): ComponentFlag[] {
-  // A named volume starts empty.
-  const fromHost = mounts.filter(({ isInLab }) => isInLab !== true);
   const isOwn = (path: string) =>
     OWN_PATHS.some(
       (own) =>
         isWithin(path, own) &&
-        !fromHost.some(({ containerPath }) => isWithin(containerPath, own) && isWithin(path, containerPath)),
+        !mounts.some(({ containerPath }) => isWithin(containerPath, own) && isWithin(path, containerPath)),
     );
   // The user's keys replace the default, so the lab's key must be listed in place of the one of k3s.
   const isKey = ({ setting }: ComponentFlag) => setting.key === 'service-account-key-file';

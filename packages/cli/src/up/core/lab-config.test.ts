@@ -256,11 +256,7 @@ suite("k3d's configuration files", () => {
       `--kube-controller-manager-arg=cluster-signing-cert-file=${server}/tls/server-ca.crt`,
       `--kube-scheduler-arg=authentication-kubeconfig=${server}/cred/scheduler.kubeconfig`,
     ];
-    for (const more of [
-      '',
-      'volumes: [{volume: "/src/state:/var/lib/rancher/k3s"}],',
-      `volumes: [{volume: "tls:${server}/tls"}],`,
-    ]) {
+    for (const more of ['', 'volumes: [{volume: "/src/state:/var/lib/rancher/k3s"}],']) {
       const { extraArgs, notices } = withArgs(own, more);
       assert.equal(extraArgs, undefined);
       assert.equal(notices.filter((notice) => notice.includes(' is ignored: ')).length, own.length);
@@ -297,15 +293,15 @@ suite("k3d's configuration files", () => {
       assert.throws(() => withArgs([arg]), message);
   });
 
-  test("k3d's memory limits, named volumes and port ranges apply to the nodes", () => {
-    const {
-      nodes = [],
-      notices,
-      unsupported,
-    } = read(`
+  test("k3d's named volume is rejected, because its data would be missing and then lost", () => {
+    assert.throws(() => read('{kind: Simple, volumes: [{volume: "db:/data"}]}'), /"db" is a Docker volume/);
+  });
+
+  test("k3d's memory limits, volumes and port ranges apply to the nodes", () => {
+    const { nodes = [], unsupported } = read(`
       kind: Simple
       agents: 1
-      volumes: [{volume: "services:/srv:ro,z"}, {volume: "./charts:k3s-manifests"}]
+      volumes: [{volume: "/services:/srv:ro,z"}, {volume: "./charts:k3s-manifests"}]
       ports: [{port: "8080-8081:30080-30081"}]
       options: {runtime: {serversMemory: 2g, agentsMemory: "512MiB"}}
     `);
@@ -313,14 +309,11 @@ suite("k3d's configuration files", () => {
       nodes.map(({ memory }) => memory),
       ['2Gi', '512Mi'],
     );
-    assert.deepEqual(nodes[1]?.mounts, [
-      { hostPath: 'data/named-volumes/services', isInLab: true, containerPath: '/srv', readOnly: true },
-    ]);
+    assert.deepEqual(nodes[1]?.mounts, [{ hostPath: '/services', containerPath: '/srv', readOnly: true }]);
     assert.deepEqual(
       nodes[0]?.ports?.map(({ hostPort, containerPort }) => `${hostPort}:${containerPort}`),
       ['8080:30080', '8081:30081'],
     );
-    assert.match(notices.join(), /^the volume services is not a Docker /);
     assert.match(String(unsupported), /^the mount k3s-manifests is not supported/);
     assert.throws(
       () => read('{kind: Simple, options: {runtime: {serversMemory: 1m}}}'),
