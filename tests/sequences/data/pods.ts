@@ -15,15 +15,15 @@ export const OWN_FILE = '/etc/own-note';
 
 const SQL = "sqlite3 -bail -cmd '.timeout 30000'";
 const CREATE = `create table accounts(id integer primary key, balance, padding);
-  insert into accounts select value, 1000, hex(randomblob(1000)) from generate_series(1, 2000)`;
+  insert into accounts select value, 1000, hex(randomblob(3000)) from generate_series(1, 2000)`;
 const AUDIT = 'pragma integrity_check; select sum(balance) from accounts';
 /** The result of `AUDIT` after any number of whole transactions. */
 const BALANCED = 'ok 2000000';
 /** Moves money from the start of the file to its end. The small cache forces the first half onto the disk. */
 const TRANSFER = `pragma cache_size = 2; begin immediate; update accounts set balance = balance - 7 where id <= 10;
-.shell usleep 40000
+.shell usleep 25000
 update accounts set balance = balance + 7 where id > 1990; commit;
-.shell usleep 40000`;
+.shell usleep 25000`;
 
 export const writeImage = (path: string) => writeTestImage(path, must(findBusybox()), { programs: [SQLITE] });
 
