@@ -84,5 +84,5 @@ async function adviceOf(session: Session, cause: RegExp): Promise<string> {
 async function follow(session: Session, advice: string): Promise<void> {
   const command = new RegExp(`["\`]kubelab ([^"\`\\n]*${FILLER}[^"\`\\n]*)["\`]`).exec(advice)?.[1];
   if (command === undefined) throw new Failure('full disk', `this suggests no command:\n${advice}`);
-  await succeed(session, command.split(' '));
+  await succeed(session, command.replace('--name ', '--name=').split(' '));
 }

@@ -52,7 +52,10 @@ const CASES: Record<string, Step[]> = {
     ...START,
     { ...pod('node-1', ['standard']), fault: CUT },
   ],
-  'a power cut during `up` does not ruin the lab': [{ do: 'up', nodes: 1, fault: { ...CUT, at: 25 } }],
+  'a power cut during `up` does not ruin the lab': [30, 48, 70].flatMap((at) => [
+    { do: 'up', nodes: 1, fault: { ...CUT, at } },
+    { do: 'down' },
+  ]),
   'a save survives a power cut': [
     { do: 'up', nodes: 1 },
     { do: 'save', name: 'one', fault: { is: 'power cut' } },
