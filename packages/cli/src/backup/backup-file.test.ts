@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { pack } from 'tar-stream';
 import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, writeBackup } from './backup-file.ts';
@@ -38,6 +38,17 @@ suite('backup files', () => {
     await unpackBackup(path, target);
     assert.equal(await readFile(join(target, 'pki/ca.key'), 'utf8'), 'a key');
     assert.equal(await readFile(join(target, SNAPSHOT), 'utf8'), 'keys and values');
+  });
+
+  test("a backup has none of the user's credentials for other systems", async () => {
+    await mkdir(join(folder, 'lab/pki'), { recursive: true });
+    for (const copy of ['checked', 'damaged-1'])
+      await writeFile(join(folder, `lab/pki/kubeconfig.${copy}`), 'planted');
+    const plan = { ...PLAN, registries: { httpsProxy: 'http://ada:planted@proxy.example:3128' } };
+
+    const text = gunzipSync(await readFile(await written('own', { ...HEADER, plan }))).toString();
+    assert.match(text, /http:\/\/proxy\.example:3128[^]*a key/);
+    assert.doesNotMatch(text, /planted/);
   });
 
   test('a sparse file is still sparse after it is backed up and restored', {

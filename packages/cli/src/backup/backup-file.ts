@@ -21,6 +21,7 @@ import {
   type LabPlan,
   MEMBER_KINDS,
   membersOf,
+  withoutCredentials,
 } from '@kubelab/lab/plan';
 import { FOLDER_ARCHIVE } from '@kubelab/lab/saves';
 import { extract } from 'tar-stream';
@@ -68,13 +69,15 @@ export async function writeBackup(
   path: string,
   { header, scratch, labFolder, folders }: Contents,
 ): Promise<void> {
-  await writeFile(join(scratch, HEADER), JSON.stringify(header, undefined, 2));
+  await writeFile(join(scratch, HEADER), headerText(header));
   const presentIn = (parent: string, names: readonly string[]) =>
     names.filter((name) => pathExists(join(parent, name)));
   const from = (parent: string, names: readonly string[]) => ['-C', resolve(parent), ...names];
   const tar = runTar([
     '--create',
     ...(isGnuTar() ? EXACT.create : []),
+    // Copies of the user's kubeconfig, which may have the credentials of other clusters.
+    '--exclude=pki/kubeconfig.*',
     '--exclude=images/saves/.lock',
     '--exclude=images/.lock',
     '--exclude=images/*.new',
@@ -243,4 +246,10 @@ export function volumeFolders(plan: LabPlan): string[] {
     ...membersOf(plan, 'node').map(({ name }) => `data/${name}/kubelet/volumes`),
     'data/shared-volumes',
   ];
+}
+
+/** The passwords of proxies and mirrors are left out, because they are the user's and not the lab's. */
+function headerText({ plan, ...header }: BackupHeader): string {
+  const registries = plan.registries && withoutCredentials(plan.registries);
+  return JSON.stringify({ ...header, plan: { ...plan, registries } }, undefined, 2);
 }
