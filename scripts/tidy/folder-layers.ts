@@ -88,7 +88,7 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     ['folder'],
     ['drivers'],
     // Operations on a lab that is open
-    ['api.ts', 'operate.ts', 'publisher'],
+    ['api.ts', 'full-disk', 'operate.ts', 'publisher'],
     ['saves'],
     ['running-lab.ts'],
     ['in-container'],

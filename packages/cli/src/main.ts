@@ -6,7 +6,7 @@ import { COMMANDS, usage } from './commands/index.ts';
 import { toHostEngine } from './core/docker-env.ts';
 import { commandFirst } from './core/leading-flags.ts';
 import { hintForOtherTools } from './core/other-tools.ts';
-import { diskHint } from './disk-errors.ts';
+import { DISK_FULL, diskHint } from './disk-errors.ts';
 import { flushOutput, outliveReaders } from './output.ts';
 import { asCalled } from './terminal.ts';
 
@@ -29,11 +29,11 @@ export async function main(argv: readonly string[]): Promise<number> {
   try {
     return await runCommand(commandFirst(argv));
   } catch (error) {
+    const ofLab = () => labHint(argv, error).catch(harmless('the error is reported anyway'));
     const advice =
       error instanceof UsageError
         ? (error.hint ?? (await diskHint(error)))
-        : ((await diskHint(error)) ??
-          (await expiryHint(argv).catch(harmless('the error is reported anyway'))));
+        : ((await ofLab()) ?? (await diskHint(error)));
     const hint = advice === undefined ? '' : `\nHint: ${advice}`;
     process.stderr.write(asCalled(`Error: ${errorMessage(error)}${hint}\n`));
     if (process.env.KUBELAB_DEBUG !== undefined && error instanceof Error)
@@ -49,12 +49,19 @@ function leaveNodeEngine(): void {
   else process.env.DOCKER_HOST = DOCKER_HOST;
 }
 
-/** With expired certificates, a command fails with an error that does not say how to renew them. */
-async function expiryHint(argv: readonly string[]): Promise<string | undefined> {
+/** With a full disk or expired certificates, a command fails with an error that does not say what to do. */
+async function labHint(argv: readonly string[], error: unknown): Promise<string | undefined> {
   const { openLab } = await import('@kubelab/lab');
   const { expiryProblem } = await import('./cluster/certificate-expiry.ts');
   const [, name = COMMON.name.default] = /(?:^| )--name[= ](\S+)/.exec(argv.join(' ')) ?? [];
-  return expiryProblem(await openLab(name));
+  const lab = await openLab(name);
+
+  // A request to an etcd that cannot write may also time out, or find it restarting.
+  const isOfDisk =
+    DISK_FULL.test(errorMessage(error)) ||
+    /no space left|etcd|socket hang up|ECONN/.test(errorMessage(error));
+  const disk = isOfDisk ? await (await import('./status/full-disk.ts')).fullDisk(lab) : undefined;
+  return disk ?? (await diskHint(error)) ?? expiryProblem(lab);
 }
 
 async function runCommand(argv: readonly string[]): Promise<number> {

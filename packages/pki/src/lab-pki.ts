@@ -403,7 +403,7 @@ class PkiFolder {
   #rejectDamaged(...paths: readonly string[]): never {
     throw new Error(
       `${paths.map((path) => join(this.#folder, path)).join(' or ')} is damaged: restore both files, or delete ` +
-        'them and run "kubelab start", which keeps the data of the lab and replaces its credentials',
+        'them and run "kubelab start", which then replaces all credentials of the lab',
     );
   }
 

@@ -80,6 +80,7 @@ const GROUPS: Readonly<Record<string, CommandTable>> = {
       join: 'add a node to a running lab from another folder or machine',
     }),
     ...from(() => import('./remove.ts'), { remove: 'drain a node and remove it from the lab' }),
+    ...from(() => import('./evict.ts'), { evict: 'delete a pod that has filled the disk' }),
   },
   'Save and restore': {
     ...from(() => import('./save.ts'), {

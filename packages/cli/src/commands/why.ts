@@ -43,6 +43,7 @@ import { boardOf } from '../cluster/question-board.ts';
 import { reachOf } from '../cluster/service-reach.ts';
 import { defineCommand, toggle } from '../command.ts';
 import { CAN_I_FLAGS, isCanI, whyCanI } from '../forbidden/can-i.ts';
+import { explainFullDisk, withFullDisk } from '../status/full-disk.ts';
 import { withWatches } from '../status/watch-text.ts';
 import { checkWatches } from '../status/watches.ts';
 
@@ -104,7 +105,9 @@ export const why = defineCommand({
     using client = await adminClient(lab);
     const read = readerOf(client, lab);
     const watches = checkWatches(lab);
-    const print = async (diagnosis: Diagnosis, table?: PlacementTable, reach: readonly string[] = []) => {
+    const disk = explainFullDisk(lab).catch(harmless('"kubelab status" reports the error'));
+    const print = async (found: Diagnosis, table?: PlacementTable, reach: readonly string[] = []) => {
+      const diagnosis = withFullDisk(found, await disk);
       const output = withReach(render(diagnosis, table), render === OUTPUTS['json'], reach);
       // A scan has the failing watches among its problems.
       process.stdout.write(

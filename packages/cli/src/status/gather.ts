@@ -83,9 +83,9 @@ const UNREACHABLE = /^(grpcs?|https?):/;
 
 /** Gathers the lab's status from the driver, each etcd member and the API. Sources that do not respond are left out. */
 export async function gatherView(lab: OpenLab, check = checkWatches): Promise<LabView> {
-  const disk = await fullDisk(lab.folder.path).catch(errorMessage);
+  const disk = fullDisk(lab).catch(errorMessage);
   const expiry = await expiryProblem(lab).catch(errorMessage);
-  const problems = [disk, expiry].filter((problem) => problem !== undefined);
+  const problems = expiry === undefined ? [] : [expiry];
   const asked = storeRoles(lab, problems);
   const running = lab.driver.status(lab);
   const [states, stores, api, checked] = await Promise.all([
@@ -94,6 +94,9 @@ export async function gatherView(lab: OpenLab, check = checkWatches): Promise<La
     readApi(lab, asked),
     check(lab, running),
   ]);
+  const diskProblem = await disk;
+  if (diskProblem !== undefined) problems.push(diskProblem);
+
   // If the API is down, do not also report that each component cannot reach it.
   const failing = checked.failing.filter(({ error }) => api.error === undefined || !UNREACHABLE.test(error));
   const watches = { ...checked, failing };

@@ -12,6 +12,7 @@ import type { OpenLab } from '../drivers/driver.ts';
 import { nodeOf, NODES, type Objects } from './core/objects.ts';
 import { dataObjects } from './core/volume-users.ts';
 import { labSite } from './lab-site.ts';
+import { Room } from './make-room.ts';
 import { changedCnis, restoreCnis } from './node-cni.ts';
 import { changedNodes, restoreConfigurations } from './node-configuration.ts';
 import { findEtcdProblem, renewStore } from './renew-store.ts';
@@ -45,7 +46,7 @@ export interface ResetLabOptions extends Pick<ResetOptions, 'restartsPods' | 'wa
 
 /**
  * Resets a lab to a save, whatever state the lab is in. Nothing is discarded until the save is validated, the members are started, the
- * volumes are unpacked and the current state is saved for an undo.
+ * volumes are unpacked and the current state is saved for an undo. On a full disk, pods lose their temporary files earlier.
  */
 export async function resetLab(
   opened: OpenLab,
@@ -54,6 +55,9 @@ export async function resetLab(
 ): Promise<ResetOutcome & { readonly undo: string | undefined }> {
   const site = labSite(opened);
   let saved = await site.saves.objectsOf(save);
+  await using room = new Room(opened, tell);
+  await room.freeLaterPods(saved);
+
   const sinceMs = Date.now();
   let lab = opened;
   // Nodes that were added after the save are about to be removed, so it does not matter whether they can start.
@@ -132,6 +136,11 @@ export async function resetLab(
   const changesMore =
     dataCount + later.length + removedNodes(lab, save).length + edited.length + cnis.size > 0;
   return await withUndo(site, { name: save.name, objects: saved, changesMore, discarded }, undo, async () => {
+    if (await room.freeEverything(() => files.swap(changed))) {
+      restartsPods = true;
+      fault = await findEtcdProblem(lab, store);
+    }
+
     lab = await withoutLaterNodes(lab, save);
     await reconfigure(edited);
     // If this lab does not support rebuilding etcd, allow the reset's full timeout for etcd to respond, because its static pod may have to

@@ -58,6 +58,7 @@ export const CAUSES = {
   crash: problem('A container exits', { isSymptom: true }),
   deadline: problem('A pod, Job or CronJob has missed a deadline'),
   deleted: problem('A pod was deleted'),
+  'disk-full': problem('The disk that holds the lab is full'),
   device: problem("A pod's devices cannot be prepared"),
   'device-taint': problem("A pod was evicted by a device's taint"),
   dns: problem("A pod's DNS settings keep it from resolving a name in its log"),
