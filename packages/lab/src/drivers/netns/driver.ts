@@ -200,8 +200,9 @@ export class NetnsDriver extends ProcessDriver {
     const pid = (await this.status(lab)).get(node.name)?.pid;
     if (pid === undefined) throw new Error(`${node.name} is not running`);
     const namespaces = ['--mount', '--uts', '--ipc', '--net', '--pid'];
-    const withUmask = ['sh', '-c', 'umask 022 && exec "$@"', 'sh'];
-    return [...withUmask, 'nsenter', '--target', await firstProcess(pid), ...namespaces, '--', ...args];
+    // The node does not have the user's folder for temporary files.
+    const withDefaults = ['sh', '-c', 'umask 022 && unset TMPDIR && exec "$@"', 'sh'];
+    return [...withDefaults, 'nsenter', '--target', await firstProcess(pid), ...namespaces, '--', ...args];
   }
 
   async resolves(
