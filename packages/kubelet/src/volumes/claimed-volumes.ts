@@ -95,7 +95,7 @@ async function setUpSource(
 
   if (csi !== undefined) {
     const deviceBytes = isBlock && devices !== undefined ? storageCapacity(bound.volume) : undefined;
-    const own = await labVolumes?.setUp(csi, { groupId, deviceBytes });
+    const own = await labVolumes?.setUp(csi, { groupId, deviceBytes, claim: bound.claim.metadata });
     if (own !== undefined && !isBlock) {
       const view = await views?.showLabVolume(uid, volumeName, own, mountOptions);
       if (hasOptions) return withOptions(view);

@@ -25,6 +25,27 @@ test("a lab volume's folder is created on first use, keeps its contents when reu
   assert.deepEqual([existsSync(folder), existsSync(other)], [false, false]);
 });
 
+test("LABVOL-2 a new volume is stored in the host's folder if that is mounted, and is never deleted there", {
+  skip: !existsSync('/dev/shm'),
+}, async (t) => {
+  const root = await mkdtemp(join(tmpdir(), 'lab-volumes-'));
+  const volume = { ...node, volumeHandle: `pvc-${crypto.randomUUID()}` };
+  const onHost = `/dev/shm/${volume.volumeHandle}_shop_db`;
+  t.after(() => Promise.all([root, onHost].map((path) => rm(path, { recursive: true }))));
+  const use = { claim: { namespace: 'shop', name: 'db' } };
+  const [unmounted, mounted] = [root, '/dev/shm'].map(
+    (hostDir) => new LabVolumes({ nodeDir: root, hostDir }),
+  );
+
+  assert.equal(await unmounted?.setUp(node, use), join(root, 'pvc-1a'));
+  assert.equal(await mounted?.setUp(node, use), join(root, 'pvc-1a'));
+  assert.equal(await mounted?.setUp(volume, use), onHost);
+  assert.equal(await mounted?.setUp(volume, { claim: { namespace: 'shop', name: 'later' } }), onHost);
+
+  assert.equal(await mounted?.remove(`node/${volume.volumeHandle}`), '');
+  assert.ok(existsSync(onHost));
+});
+
 test('LABVOL-1 a volumeHandle that uses ".." to escape the volumes folder is neither set up nor deleted', async (t) => {
   const root = await mkdtemp(join(tmpdir(), 'lab-volumes-'));
   t.after(() => rm(root, { recursive: true }));

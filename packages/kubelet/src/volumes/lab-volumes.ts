@@ -1,10 +1,10 @@
-import { mkdir, stat } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type DeepReadonly, Node } from '@kubelab/api';
 import { REMOVE_FOLDERS } from '@kubelab/api/node-data';
 import type { KubeClient } from '@kubelab/client';
 import { pathExists } from '@kubelab/component-base/path-exists';
-import { removeTree } from '@kubelab/component-base/remove-tree';
+import { mountsWithin, removeTree } from '@kubelab/component-base/remove-tree';
 import { growFile } from './block-devices.ts';
 import { detachLoop, detachLoops } from './loop-devices.ts';
 import { setFolderMode } from './ownership.ts';
@@ -20,12 +20,25 @@ const SHARED_DRIVER = 'shared.storage.kubelab.dev';
 /** The backing file of a raw block volume. */
 const DEVICE_FILE = 'disk.img';
 const LOST_DEVICE = /\/pvc-[0-9a-f-]+\/disk\.img \(deleted\)$/;
+const NAME_MAX = 255;
 const HANDLE = /^pvc-[0-9a-f-]+$/;
+
+/** Where kind stores volumes. Its users mount a host folder there, so that the data outlasts the cluster. */
+export const KIND_VOLUMES_DIR = '/var/local-path-provisioner';
 
 export interface LabVolumesOptions {
   readonly nodeDir: string;
+  /** If anything is mounted at this path, new volumes of the node are stored there. */
+  readonly hostDir?: string | undefined;
   /** Absent if this node has no shared folder. */
   readonly sharedDir?: string | undefined;
+}
+
+interface VolumeUse {
+  readonly groupId?: number | undefined;
+  /** Set for a raw block volume. */
+  readonly deviceBytes?: number | undefined;
+  readonly claim?: { readonly namespace?: string | undefined; readonly name: string };
 }
 
 /**
@@ -54,6 +67,7 @@ export async function cleanFolders(
  * the pod, the kubelet and the node.
  * Invariants
  *   LABVOL-1  a volume handle never resolves to a path outside its driver's folder
+ *   LABVOL-2  nothing in `hostDir` is ever deleted, because `reset` and `remove` delete claims too
  */
 export class LabVolumes {
   readonly #options: LabVolumesOptions;
@@ -65,7 +79,7 @@ export class LabVolumes {
   /** Creates a lab volume if necessary and returns its path. Returns undefined if the volume belongs to another driver. */
   async setUp(
     { driver, volumeHandle }: { readonly driver: string; readonly volumeHandle: string },
-    { groupId, deviceBytes }: { groupId?: number | undefined; deviceBytes?: number | undefined } = {},
+    { groupId, deviceBytes, claim }: VolumeUse = {},
   ): Promise<string | undefined> {
     const { nodeDir, sharedDir } = this.#options;
     if (driver !== NODE_DRIVER && driver !== SHARED_DRIVER) return undefined;
@@ -73,7 +87,11 @@ export class LabVolumes {
     if (parent === undefined) throw new VolumeError('this node has no shared folder for lab volumes');
     if (!HANDLE.test(volumeHandle))
       throw new VolumeError(`volume handle "${volumeHandle}" does not belong to a lab volume`); // LABVOL-1
-    const folder = join(parent, volumeHandle);
+
+    const own = join(parent, volumeHandle);
+    // A volume from before the mount was added stays where it is. kind has no block volumes.
+    const mayBeOnHost = driver === NODE_DRIVER && deviceBytes === undefined && !pathExists(own);
+    const folder = (mayBeOnHost ? await this.#onHost(volumeHandle, claim) : undefined) ?? own;
     const made = await mkdir(folder, { recursive: true });
     if (deviceBytes !== undefined) {
       await growFile(join(folder, DEVICE_FILE), deviceBytes);
@@ -84,6 +102,17 @@ export class LabVolumes {
     else if (groupId !== undefined)
       setFolderMode(folder, ((await stat(folder)).mode & 0o7777) | 0o770, groupId);
     return folder;
+  }
+
+  /** Returns the volume's folder in `hostDir`, if that is mounted. As in kind, it is named after the first claim. */
+  async #onHost(handle: string, claim: VolumeUse['claim']): Promise<string | undefined> {
+    const { hostDir } = this.#options;
+    if (hostDir === undefined || claim === undefined) return undefined;
+    if (!mountsWithin(await readFile('/proc/self/mountinfo', 'utf8'), hostDir).includes(hostDir))
+      return undefined;
+
+    const existing = (await readdir(hostDir)).find((name) => name.startsWith(`${handle}_`));
+    return join(hostDir, existing ?? `${handle}_${claim.namespace}_${claim.name}`.slice(0, NAME_MAX));
   }
 
   /** Detaches the loop devices that the nodes of an earlier lab left behind. */

@@ -10,7 +10,7 @@ import { BlockDevices } from './block-devices.ts';
 import type { DriverVolumes } from './driver-volumes.ts';
 import type { HostData } from './host-data.ts';
 import { hostPathGuard } from './host-path.ts';
-import { LabVolumes } from './lab-volumes.ts';
+import { KIND_VOLUMES_DIR, LabVolumes } from './lab-volumes.ts';
 import { cniPathWarner, userPathWarner } from './path-warnings.ts';
 import { VolumeManager } from './volume-manager.ts';
 
@@ -62,7 +62,11 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     warnIfEmpty: userPathWarner(deps.event),
     provideLogs: (pod) => deps.logFiles.provideFor(pod),
     sources: { objects, tokens, fields },
-    labVolumes: new LabVolumes({ nodeDir: join(rootDir, 'volumes'), sharedDir: flags['shared-volumes-dir'] }),
+    labVolumes: new LabVolumes({
+      nodeDir: join(rootDir, 'volumes'),
+      hostDir: hasOwnMounts ? KIND_VOLUMES_DIR : undefined,
+      sharedDir: flags['shared-volumes-dir'],
+    }),
     // Look up the CSI support lazily, because the kubelet's optional features have not finished loading yet.
     csi: () => parts.find(({ volumes }) => volumes !== undefined)?.volumes,
     devices: hasOwnMounts ? new BlockDevices(rootDir) : undefined,

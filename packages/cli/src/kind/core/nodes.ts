@@ -37,7 +37,6 @@ const AUTHORITY = /^(front-proxy-)?ca\.crt$/;
  * data or supply files.
  */
 const UNUSED_PATHS: Readonly<Record<string, string>> = {
-  '/var/local-path-provisioner': 'persistent volumes are stored elsewhere',
   '/var/lib/containerd': 'images are stored elsewhere',
   '/var/lib/etcd': 'etcd does not run on a node',
   '/etc/containerd/config.toml': 'kubelab generates the configuration of containerd',
