@@ -7,7 +7,7 @@
 # After updating the source: docker compose up --build. Behind a proxy, or without a registry: docs/image.md.
 services:
   init:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     build:
       context: .
@@ -34,8 +34,10 @@ services:
       - ./lab:/lab
       - ./docker-compose.yml:/project/docker-compose.yml:ro
       - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
+    labels:
+      kubelab.version: 0.7.0
   etcd-1:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: etcd-1
     dns_opt:
@@ -78,8 +80,10 @@ services:
     volumes:
       - ./lab/members/etcd-1:/etc/kubelab:ro
       - etcd-1:/var/lib/kubelab
+    labels:
+      kubelab.version: 0.7.0
   etcd-2:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: etcd-2
     dns_opt:
@@ -122,8 +126,10 @@ services:
     volumes:
       - ./lab/members/etcd-2:/etc/kubelab:ro
       - etcd-2:/var/lib/kubelab
+    labels:
+      kubelab.version: 0.7.0
   etcd-3:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: etcd-3
     dns_opt:
@@ -166,8 +172,10 @@ services:
     volumes:
       - ./lab/members/etcd-3:/etc/kubelab:ro
       - etcd-3:/var/lib/kubelab
+    labels:
+      kubelab.version: 0.7.0
   apiserver-1:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: apiserver-1
     restart: unless-stopped
@@ -218,8 +226,10 @@ services:
       - --default-unreachable-toleration-seconds=0
     volumes:
       - ./lab/members/apiserver-1:/etc/kubelab:ro
+    labels:
+      kubelab.version: 0.7.0
   apiserver-2:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: apiserver-2
     restart: unless-stopped
@@ -270,8 +280,10 @@ services:
       - --default-unreachable-toleration-seconds=0
     volumes:
       - ./lab/members/apiserver-2:/etc/kubelab:ro
+    labels:
+      kubelab.version: 0.7.0
   lb-1:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: lb-1
     dns_opt:
@@ -302,8 +314,10 @@ services:
       - --pki-dir=/etc/kubelab/pki
     volumes:
       - ./lab/members/lb-1:/etc/kubelab:ro
+    labels:
+      kubelab.version: 0.7.0
   images-1:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: images-1
     restart: unless-stopped
@@ -346,8 +360,10 @@ services:
       - ./lab/images:/var/lib/kubelab
       - ./lab/image-cache:/var/cache/kubelab-images
       - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
+    labels:
+      kubelab.version: 0.7.0
   node-1:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: node-1
     restart: unless-stopped
@@ -366,7 +382,7 @@ services:
         condition: service_completed_successfully
     entrypoint:
       - sh
-      - /kubelab/packages/cli/src/node/reap.sh
+      - /kubelab/packages/node/src/reap.sh
       - sh
       - /kubelab/images/member.sh
     environment:
@@ -426,8 +442,10 @@ services:
       - node-1_srv:/srv
       - node-1_tmp:/tmp
       - node-1_var:/var
+    labels:
+      kubelab.version: 0.7.0
   node-2:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: node-2
     restart: unless-stopped
@@ -446,7 +464,7 @@ services:
         condition: service_completed_successfully
     entrypoint:
       - sh
-      - /kubelab/packages/cli/src/node/reap.sh
+      - /kubelab/packages/node/src/reap.sh
       - sh
       - /kubelab/images/member.sh
     environment:
@@ -506,8 +524,10 @@ services:
       - node-2_srv:/srv
       - node-2_tmp:/tmp
       - node-2_var:/var
+    labels:
+      kubelab.version: 0.7.0
   node-3:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: node-3
     restart: unless-stopped
@@ -526,7 +546,7 @@ services:
         condition: service_completed_successfully
     entrypoint:
       - sh
-      - /kubelab/packages/cli/src/node/reap.sh
+      - /kubelab/packages/node/src/reap.sh
       - sh
       - /kubelab/images/member.sh
     environment:
@@ -586,8 +606,10 @@ services:
       - node-3_srv:/srv
       - node-3_tmp:/tmp
       - node-3_var:/var
+    labels:
+      kubelab.version: 0.7.0
   controller-manager-1:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: controller-manager-1
     dns_opt:
@@ -634,8 +656,10 @@ services:
       - --large-cluster-size-threshold=0
     volumes:
       - ./lab/members/controller-manager-1:/etc/kubelab:ro
+    labels:
+      kubelab.version: 0.7.0
   controller-manager-2:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: controller-manager-2
     dns_opt:
@@ -682,8 +706,10 @@ services:
       - --large-cluster-size-threshold=0
     volumes:
       - ./lab/members/controller-manager-2:/etc/kubelab:ro
+    labels:
+      kubelab.version: 0.7.0
   scheduler-1:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: scheduler-1
     dns_opt:
@@ -712,8 +738,10 @@ services:
       - --master=grpcs://apiserver-1:6444,grpcs://apiserver-2:6444
     volumes:
       - ./lab/members/scheduler-1:/etc/kubelab:ro
+    labels:
+      kubelab.version: 0.7.0
   scheduler-2:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: scheduler-2
     dns_opt:
@@ -742,8 +770,10 @@ services:
       - --master=grpcs://apiserver-1:6444,grpcs://apiserver-2:6444
     volumes:
       - ./lab/members/scheduler-2:/etc/kubelab:ro
+    labels:
+      kubelab.version: 0.7.0
   dashboard-1:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     hostname: dashboard-1
     dns_opt:
@@ -777,8 +807,10 @@ services:
       - --print-url=http://127.0.0.1:${KUBELAB_DASHBOARD_PORT:-6480}
     volumes:
       - ./lab/members/dashboard-1:/etc/kubelab:ro
+    labels:
+      kubelab.version: 0.7.0
   publisher:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     network_mode: host
     userns_mode: host
@@ -802,8 +834,10 @@ services:
       - --server=https://127.0.0.1:${KUBELAB_PORT:-6443}
     volumes:
       - ./lab/members/images-1:/etc/kubelab:ro
+    labels:
+      kubelab.version: 0.7.0
   kubectl:
-    image: kubelab:latest
+    image: kubelab:0.7.0-74eac6f6
     pull_policy: never
     profiles:
       - tools
@@ -818,6 +852,8 @@ services:
       - .:/project
     security_opt:
       - label=disable
+    labels:
+      kubelab.version: 0.7.0
 volumes:
   etcd-1: {}
   etcd-2: {}

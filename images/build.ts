@@ -1,6 +1,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { errorMessage, ifMissing } from '@kubelab/component-base/errors';
+import { composeImage } from '../packages/lab/src/compose/file.ts';
 import { PUBLIC_BASE } from '../packages/lab/src/drivers/docker/image.ts';
 import { tryRun } from '../packages/lab/src/run.ts';
 import { baseImage } from './base.ts';
@@ -15,7 +16,7 @@ import { writeMachineSettings } from './npm-settings.ts';
 const ROOT = resolve(import.meta.dirname, '..');
 const ENV_FILE = join(ROOT, '.env');
 const OWN_BASE_LINE = /^NODE_BASE=kubelab-base:/;
-const [image = 'kubelab:latest'] = process.argv.slice(2);
+const [image = composeImage()] = process.argv.slice(2);
 const tell = (line: string) => process.stdout.write(`${line}\n`);
 
 try {

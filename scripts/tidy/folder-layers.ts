@@ -81,7 +81,17 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
   ],
   lab: [
     // The plan, and helpers
-    ['core', 'connect.ts', 'files.ts', 'lock.ts', 'main-file.ts', 'request.ts', 'tools.ts', 'umask.ts'],
+    [
+      'core',
+      'connect.ts',
+      'files.ts',
+      'lock.ts',
+      'main-file.ts',
+      'request.ts',
+      'tools.ts',
+      'umask.ts',
+      'version.ts',
+    ],
     ['fault-log.ts', 'migrations', 'run.ts', 'self.ts'],
     ['images', 'iptables.ts', 'processes'],
     // A lab's files, and what runs its members

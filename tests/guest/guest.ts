@@ -5,6 +5,7 @@ import { appendFile, mkdir, rm, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { eventually } from '@kubelab/component-base/testing';
+import { composeImage } from '../../packages/lab/src/compose/file.ts';
 import { execute, must, type Outcome, type RunOptions } from '../support/lab.ts';
 import type { Architecture } from './architecture.ts';
 import { makeEngineDisk } from './arm64-files.ts';
@@ -49,13 +50,13 @@ export class Guest {
   }
 
   /**
-   * Loads the node image into the engine from an archive, as a user would on an offline machine. Also tags it as `kubelab:latest`, the name
+   * Loads the node image into the engine from an archive, as a user would on an offline machine. Also tags it with the name
    * that the Compose file uses.
    */
   async loadImage(): Promise<void> {
     if (this.#isImageLoaded) return;
     const loaded = await this.ok(USER.name, `docker load --quiet --input ${MEMBERS_ARCHIVE}`);
-    await this.ok(USER.name, `docker tag ${loaded.trim().split(' ').at(-1)} kubelab:latest`);
+    await this.ok(USER.name, `docker tag ${loaded.trim().split(' ').at(-1)} ${composeImage()}`);
     this.#isImageLoaded = true;
   }
 

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually, freePort } from '@kubelab/component-base/testing';
+import { composeImage } from '../../packages/lab/src/compose/file.ts';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { folderForLogs } from '../support/kept-logs.ts';
 import { execute, installedKubectls, must, ownName, ROOT } from '../support/lab.ts';
@@ -36,7 +37,7 @@ let isBuilt = false;
  * engines share images only if `KUBELAB_TEST_IMAGES` is set.
  */
 async function buildImage(env: Record<string, string>): Promise<void> {
-  if (isBuilt && (await execute('docker', ['image', 'inspect', 'kubelab:latest'])).code === 0) return;
+  if (isBuilt && (await execute('docker', ['image', 'inspect', composeImage()])).code === 0) return;
   const script = join(ROOT, 'images/build.ts');
   must(script, await execute(process.execPath, [script], { env, timeoutMs: 900_000 }));
   isBuilt = true;

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { after, before, suite, type TestContext } from 'node:test';
 import { eventually, freePort } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
+import { composeImage } from '../../packages/lab/src/compose/file.ts';
 import { failedVisit } from '../../packages/cli/src/demo/visit.ts';
 import { composePlan } from '../../packages/lab/src/compose/plan.ts';
 import { canListen } from '../../packages/lab/src/folder/allocate.ts';
@@ -144,7 +145,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
     registryPort = await freePort();
     await writeFreshClone(folder, '\r\n');
     await addCompanyFiles(folder);
-    await execute('docker', ['rmi', 'kubelab:latest']);
+    await execute('docker', ['rmi', composeImage()]);
     await writeTestImage(join(folder, 'web.tar'), busybox ?? '');
     await run('docker', ['load', '--input', join(folder, 'web.tar')]);
   });

@@ -3,6 +3,7 @@
  * Tests that today's kubelab keeps the files of a lab with containers that a released commit created.
  * `upgrade.long.test.ts` covers an older image.
  */
+import assert from 'node:assert/strict';
 import { mkdtemp, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -50,11 +51,14 @@ async function updateContainerLab(t: TestContext, checkout: string, driver: stri
   await released('load', image);
   const checkFiles = await fillNode(toolsOf(lab), join(ROOT, 'NOTICE'));
 
-  await lab.ok(['stop']);
-  // Nothing that was stored may depend on the release's code.
+  assert.ok((await lab.status()).members.every(({ state }) => state === 'running'));
+  assert.notEqual(await lab.ok(['logs', 'node-1']), '');
+  assert.match((await lab.kubelab(['save', 'one'])).stderr, /is running .*\nHint: run ".*kubelab start/);
+  assert.match(await lab.ok(['start'], options), /^Restarting with kubelab .*, because lab/m);
+  // Nothing that was stored or still runs may depend on the release's code.
   await rename(checkout, `${checkout}.away`);
   t.after(() => rename(`${checkout}.away`, checkout));
-  await lab.ok(['start'], options);
+  assert.doesNotMatch(await lab.ok(['start'], options), /Restarting/);
   await checkFiles();
 
   await lab.ok(['up', '--proxy-mode=iptables'], options);

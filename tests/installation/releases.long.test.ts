@@ -136,13 +136,13 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
         const server = await lab.kubectlOk(['config', 'view', '-o=jsonpath={.clusters[0].cluster.server}']);
         await writeClaim({ folder: lab.folder, ports: [Number(new URL(server).port)], subnet: 0 });
       }
-      // Users update kubelab while the lab runs. `up` adds a dashboard, which the first release cannot start.
-      if (commit === '944ecd7') {
-        const { code, stderr } = await lab.kubelab(['up'], SLOW);
-        assert.equal(code, 1);
-        assert.match(stderr, /an earlier version of kubelab is running this lab.*"kubelab stop --name/);
-      }
-      // Today's version has to stop the running lab.
+      // Users update kubelab while the lab runs.
+      assert.ok((await lab.status()).members.every(({ state }) => state === 'running'));
+      assert.notEqual(await lab.ok(['logs', 'node-1']), '');
+      assert.match(
+        (await lab.kubelab(['kill', 'node-1'])).stderr,
+        /is running .*\nHint: run ".*kubelab start/,
+      );
       await lab.ok(['stop']);
     }
 

@@ -41,15 +41,10 @@ suite('labs of 0.6.0', {
         (await labFacts(user, lab, node))
           .filter((fact) => /^(Node|Pod (?!default)|Deployment|kubeconfig)/.test(fact))
           .toSorted();
-      const processes = () =>
-        user.output(`docker top ${lab}-${node} -eo pid,comm | grep -E 'etcd|kube|node' | sort`);
 
       await user.output(`${checkout}/${up}`, SLOW);
-      const [old, running] = [await facts(), await processes()];
-      await user.output(up, SLOW);
-      assert.equal(await processes(), running);
-
-      await user.output(`kubelab stop --name ${lab}; ${up}`, SLOW);
+      const old = await facts();
+      assert.match(await user.output(up, SLOW), /^Restarting with kubelab/m);
       assert.deepEqual(await facts(), old);
       // The pods request the whole node, except for the share of kubeadm's CoreDNS.
       assert.equal(await pendingOf(user, 2, like === 'kubeadm' ? '1900m' : '2'), 0);

@@ -40,6 +40,8 @@ function isAllowed(lab: Model, step: Step): boolean {
   const { phase, unfinished, setup } = lab;
   if (step.interruption !== undefined && !mayInterrupt(lab, step)) return false;
   if (setup.release !== undefined && phase !== 'absent' && !BEFORE_UPDATE.test(step.do)) return false;
+  if (lab.isOutdated && (!/^(up|start|stop|down)$/.test(step.do) || 'member' in step || step.interruption))
+    return false;
   if (step.do === 'down') return phase !== 'absent' || unfinished !== undefined;
   if (step.do === 'update') return phase !== 'absent' && setup.release !== undefined;
   if (phase === 'absent' && unfinished !== undefined) return false;

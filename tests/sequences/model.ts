@@ -53,8 +53,8 @@ export interface Model {
   isStarting?: boolean;
   /** True if the load balancer may still be running with an earlier list of nodes or ports. */
   isBalancerStale?: boolean;
-  /** True while a released version's supervisor runs. A change of the add-ons then restarts the whole lab. */
-  hasOldSupervisor?: boolean;
+  /** True while a released version's processes run after an update. `up` and `start` restart all of them. */
+  isOutdated?: boolean;
 }
 
 export const UNDO = 'before-reset';
@@ -183,7 +183,7 @@ function applied(before: Model, step: Step): Model {
     case 'update': {
       const { release: _, ...setup } = lab.setup;
       lab.setup = setup;
-      lab.hasOldSupervisor = lab.phase === 'running' && setup.driver !== 'docker';
+      lab.isOutdated = lab.phase === 'running';
       break;
     }
     case 'configmap':
@@ -268,14 +268,13 @@ function changeSettings(lab: Model, settings: Settings): void {
     if (value === old) continue;
 
     lab.settings[name] = value;
-    lab.mayRestart.push(
-      ...(SETTINGS[name].addon && lab.hasOldSupervisor ? EVERY_KIND : SETTINGS[name].restarts),
-    );
+    lab.mayRestart.push(...SETTINGS[name].restarts);
   }
   if (lab.isBalancerStale && hasContainers(lab)) lab.mayRestart.push('lb');
 }
 
 function startAll(lab: Model): void {
+  if (lab.isOutdated) stopAll(lab);
   if (lab.isBalancerStale && hasContainers(lab)) lab.mayRestart.push('lb');
   lab.isBalancerStale = false;
   revive(lab);
@@ -290,7 +289,7 @@ function revive(lab: Model): void {
 
 function stopAll(lab: Model): void {
   Object.assign(lab, { phase: 'stopped', faults: {}, unfinished: undefined });
-  lab.hasOldSupervisor = false;
+  lab.isOutdated = false;
   lab.mayRestart.push(...EVERY_KIND);
 }
 

@@ -56,7 +56,7 @@ const CASES: Record<string, Sequence> = {
   "a reset to a save of an earlier version keeps today's roles": {
     ...HOLLOW,
     release: VERSION_5,
-    steps: [{ do: 'up' }, { do: 'update' }, { do: 'reset', name: 'first-ready' }],
+    steps: [{ do: 'up' }, { do: 'update' }, { do: 'start' }, { do: 'reset', name: 'first-ready' }],
   },
   'a taint that a reset has removed stays removed': {
     ...HOLLOW,

@@ -11,8 +11,8 @@ import { FILES, labs, type Suggestions } from './suggestions.ts';
 
 /** A subcommand of `kubelab`. */
 export interface Command {
-  /** Runs the command and returns its exit code. */
-  run(argv: readonly string[]): Promise<number>;
+  /** Runs the command and returns its exit code. It first calls `check` with the value of `--name`, if it has one. */
+  run(argv: readonly string[], check?: (lab: string) => Promise<void>): Promise<number>;
   /** Describes the command's flags and arguments for shell completion. If it is not set, the shell completes file names. */
   readonly syntax?: Syntax;
 }
@@ -80,7 +80,7 @@ export function defineCommand<const S extends CommandFlags>(spec: CommandSpec<S>
   const [least, most] = spec.words ?? [0, 0];
   return {
     syntax: { flags: specs, wordsMax: most, suggest: spec.suggest ?? [FILES] },
-    async run(argv) {
+    async run(argv, check) {
       const separator = argv.indexOf('--');
       const own = separator < 0 ? argv : argv.slice(0, separator);
       if (own.includes('--help') || own.includes('-h')) {
@@ -93,6 +93,7 @@ export function defineCommand<const S extends CommandFlags>(spec: CommandSpec<S>
       if (words.length < least || words.length > most)
         throw new UsageError(wrongCount(words, most), `kubelab ${spec.usage}`);
 
+      await check?.(String(flags.name));
       const rest = separator < 0 ? [] : argv.slice(separator + 1);
       return (await spec.run({ flags, words, rest, isNamed: isNamed(specs, own) })) ?? 0;
     },

@@ -2,7 +2,7 @@ import { errorMessage, nearest, UsageError, withSourceLines } from '@kubelab/com
 import { harmless } from '@kubelab/component-base/errors';
 import { COMPONENTS, runComponentHere } from '@kubelab/lab/self';
 import { COMMON } from './command.ts';
-import { COMMANDS, usage } from './commands/index.ts';
+import { COMMANDS, FOR_ANY_VERSION, usage } from './commands/index.ts';
 import { toHostEngine } from './core/docker-env.ts';
 import { commandFirst } from './core/leading-flags.ts';
 import { hintForOtherTools } from './core/other-tools.ts';
@@ -79,7 +79,17 @@ async function runCommand(argv: readonly string[]): Promise<number> {
     );
   }
   const command = await load.load();
-  return await command.run(rest);
+  return await command.run(
+    rest,
+    name === '--version' || FOR_ANY_VERSION.includes(name) ? undefined : checkVersion,
+  );
+}
+
+async function checkVersion(name: string): Promise<void> {
+  const { openLab } = await import('@kubelab/lab');
+  const { requireThisVersion } = await import('./cluster/running-version.ts');
+  const lab = await openLab(name).catch(harmless('the command reports this itself, if it needs the lab'));
+  if (lab !== undefined) await requireThisVersion(lab);
 }
 
 /** Runs the command that this process was started with. */

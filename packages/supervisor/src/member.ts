@@ -3,6 +3,7 @@ import type { ComponentOptions } from '@kubelab/component-base';
 import { LabFolder, labHome, serveSupervisor, type SupervisorRequest } from '@kubelab/lab';
 import { describeLab, publishingOf, SUPERVISOR } from '@kubelab/lab/plan';
 import { endLeftovers, watchDeletion } from '@kubelab/lab/processes';
+import { KUBELAB_VERSION } from '@kubelab/lab/self';
 import { relayDns } from '@kubelab/node/relay-dns';
 import { BackgroundTask } from './background-task.ts';
 import { removeDeletedLab } from './deleted-lab.ts';
@@ -65,7 +66,7 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
       // A lab may have a thousand members, so a reply about one member leaves out the others.
       const processes = 'member' in request ? all.filter(({ name }) => name === request.member) : all;
       const ports = 'withPorts' in request ? await publisher?.sync() : undefined;
-      return { ok: true, pid: process.pid, processes, ports };
+      return { ok: true, pid: process.pid, version: KUBELAB_VERSION, processes, ports };
     });
     onStop(() => void server.close());
     // This runs before the socket closes, so port 53 is free by the time the next supervisor starts.

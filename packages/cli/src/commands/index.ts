@@ -117,6 +117,15 @@ const GROUPS: Readonly<Record<string, CommandTable>> = {
 
 export const COMMANDS: CommandTable = Object.fromEntries(Object.values(GROUPS).flatMap(Object.entries));
 
+/**
+ * The commands that work while a lab runs another version of kubelab. They restart or stop it, do not open it,
+ * or use only its files, its nodes' programs and the Kubernetes API.
+ */
+export const FOR_ANY_VERSION: readonly string[] = [
+  'up start stop down status logs export-logs export saves labs doctor version completion cache',
+  'kubectl helm env kubeconfig shell ssh cp docker crictl learn join restore envtest crashtest',
+].flatMap((names) => names.split(' '));
+
 /** The kubelab programs that have an upstream counterpart: a Kubernetes component or etcd. */
 const WITH_UPSTREAM = ['etcd-lite', 'apiserver', 'scheduler', 'controller-manager', 'kubelet', 'kube-proxy'];
 

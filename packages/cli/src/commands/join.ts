@@ -28,7 +28,9 @@ import {
   withGaps,
 } from '@kubelab/lab/plan';
 import { failingWith, NOT_INSTALLED, run } from '@kubelab/lab/processes';
+import { KUBELAB_VERSION } from '@kubelab/lab/self';
 import { apiClient } from '../cluster/clients.ts';
+import { describeVersion } from '../cluster/running-version.ts';
 import { COMMON, defineCommand } from '../command.ts';
 import { oneOf } from '../core/flag-values.ts';
 import { requireFeatures } from '../core/restrictions.ts';
@@ -143,7 +145,15 @@ export const join = defineCommand({
 
 async function readJoinInfo(client: KubeClient): Promise<JoinInfo> {
   const config = await client.get(ConfigMap, { namespace: 'kube-system', name: JOIN_CONFIG });
-  return JSON.parse(config.data?.['lab.json'] ?? '{}') as JoinInfo;
+  const { version = '', ...info } = JSON.parse(config.data?.['lab.json'] ?? '{}') as JoinInfo & {
+    version?: string;
+  };
+  if (version === KUBELAB_VERSION) return info;
+
+  throw new UsageError(
+    `the lab's token is from ${describeVersion(version)}, and this is kubelab ${KUBELAB_VERSION}`,
+    'install the same version on both machines, and run "kubelab start" and "kubelab token create" for the lab',
+  );
 }
 
 function usableDriver(wanted: string | undefined, joined: JoinInfo): DriverName {

@@ -6,6 +6,7 @@ import { errorMessage, KUBERNETES_VERSION, UsageError } from '@kubelab/component
 import { shellQuote } from '@kubelab/component-base/shell-quote';
 import { LabFolder, type OpenLab } from '@kubelab/lab';
 import type { LabPlan } from '@kubelab/lab/plan';
+import { KUBELAB_VERSION } from '@kubelab/lab/self';
 import type { Command } from '../command.ts';
 import { clusterNames, findCluster, nodeNames } from '../kind/clusters.ts';
 import { clusterConfig, clusterNameOf, DRIVER_VARIABLE } from '../kind/core/cluster-config.ts';
@@ -22,7 +23,6 @@ import { contextOf, labNameOf } from '../kind/core/names.ts';
 import { addKindContext, kindKubeconfig, kubeconfigTarget, removeKindContext } from '../kind/kubeconfig.ts';
 import { archivesToLoad, dockerImagesToLoad, type ImagesToLoad } from '../kind/load.ts';
 import { requireSelectedLab } from '../kubeconfig/selected-lab.ts';
-import { KUBELAB_VERSION } from '../kubelab-version.ts';
 import { type Reporter, SILENT } from '../reporter.ts';
 import { syntaxOf } from '../stand-in/syntax.ts';
 import { terminalReporter, warn } from '../terminal.ts';

@@ -1,6 +1,7 @@
 /** `kubelab minikube`: minikube's command line, translated to the operations on a lab. */
 import { errorMessage, KUBERNETES_VERSION, UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab } from '@kubelab/lab';
+import { KUBELAB_VERSION } from '@kubelab/lab/self';
 import type { Command } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
 import { isInKubeconfig, labSelection } from '../kubeconfig/current-context.ts';
@@ -8,7 +9,6 @@ import type { ContextOptions } from '../kubeconfig/kubeconfig-text.ts';
 import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { requireSelectedLab } from '../kubeconfig/selected-lab.ts';
 import { mayDelete } from '../kubectl/words.ts';
-import { KUBELAB_VERSION } from '../kubelab-version.ts';
 import { BUILT_IN, missingAddon, SWITCHES } from '../minikube/core/addons.ts';
 import { isCommand, readCall } from '../minikube/core/command-line.ts';
 import { type CommandName, MINIKUBE } from '../minikube/core/commands.ts';

@@ -1,6 +1,6 @@
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
+import { KUBELAB_VERSION } from '@kubelab/lab/self';
 import { defineCommand, toggle } from '../command.ts';
-import { KUBELAB_VERSION } from '../kubelab-version.ts';
 
 export const version = defineCommand({
   usage: 'version [--json]',

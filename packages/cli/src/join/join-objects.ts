@@ -25,6 +25,7 @@ import {
   nodeEnvironmentOf,
   registryForward,
 } from '@kubelab/lab/plan';
+import { KUBELAB_VERSION } from '@kubelab/lab/self';
 import { LABELS, writeClusterInfo } from './cluster-info.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
@@ -91,12 +92,13 @@ async function grant(
   await ensure(client, RoleBinding, { metadata, roleRef, subjects });
 }
 
-function joinInfo(plan: LabPlan): JoinInfo {
+function joinInfo(plan: LabPlan): JoinInfo & { readonly version: string } {
   const [images] = membersOf(plan, 'images');
   const [balancer] = membersOf(plan, 'lb');
   return {
     ...nodeEnvironmentOf(plan),
     lab: plan.name,
+    version: KUBELAB_VERSION,
     nameOnMachine: plan.nameOnMachine,
     driver: plan.driver,
     internalServer: balancer === undefined ? '' : `https://${inside(balancer, 'rest')}`,

@@ -8,6 +8,7 @@ import { describeLab, LESSON_NODES, type MemberPlan } from '@kubelab/lab/plan';
 import { findProgram } from '@kubelab/lab/processes';
 import { FIRST_READY } from '@kubelab/lab/saves';
 import { ensureTutor, firstMachine, type Host, type Lesson, readPlace } from '@kubelab/learn';
+import { otherVersion } from '../cluster/running-version.ts';
 import { installOnNodes, NODE_TOOLS } from '../kubectl/on-nodes.ts';
 import { provideKubectl } from '../kubectl/provide.ts';
 import type { Reporter } from '../reporter.ts';
@@ -69,10 +70,13 @@ export async function runningLab(
   const node = requireMember(lab.plan, LESSON_NODES[0]);
   const states = await lab.driver.status(lab);
   const state = states.get(node.name)?.state ?? 'down';
-  if (state === 'paused') await lab.driver.resume(lab, node);
-  if (state !== 'down') return lab;
-  if (lab.state.down.length > 0 && [...states.values()].some((each) => each.state !== 'down'))
-    return startNode(lab, node, report);
+  if (otherVersion(lab.plan, states) === undefined) {
+    if (state === 'paused') await lab.driver.resume(lab, node);
+    if (state !== 'down') return lab;
+    if (lab.state.down.length > 0 && [...states.values()].some((each) => each.state !== 'down'))
+      return startNode(lab, node, report);
+  }
+
   report.info(`Starting the lab "${lab.plan.name}" for lessons. The first start takes the longest.`);
   await setDown(lab, () => []);
   // Tolerate a failed startup during a lesson. The lesson may have broken a kubelet or the control plane, and the learner still needs the

@@ -2,6 +2,7 @@
 import { UsageError } from '@kubelab/component-base';
 import { labNames, openForRemoval, openLab, type OpenLab } from '@kubelab/lab';
 import { describeLab, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { requireThisVersion } from '../cluster/running-version.ts';
 import { abbreviate } from '../kind/core/names.ts';
 import { EXIT, ExitError } from './core/output.ts';
 
@@ -58,7 +59,7 @@ export async function openRunning(profile: string): Promise<OpenLab> {
   const lab = await openProfile(profile);
   const states = await lab.driver.status(lab);
   const state = states.get(membersOf(lab.plan, 'lb')[0]?.name ?? '')?.state;
-  if (state === 'running') return lab;
+  if (state === 'running') return requireThisVersion(lab, states).then(() => lab);
 
   const hint = state === 'paused' ? `run "minikube unpause${profileFlag(profile)}"` : startHint(profile);
   throw new ExitError(EXIT.notRunning, `the cluster "${profile}" is not running`, hint);

@@ -34,19 +34,15 @@ import {
   membersOf,
   withoutStandby,
 } from '@kubelab/lab/plan';
-import {
-  applyPublishing,
-  standardUmask,
-  startProxy,
-  startPublisher,
-  stopPublisher,
-} from '@kubelab/lab/processes';
+import { applyPublishing, standardUmask, startProxy, startPublisher } from '@kubelab/lab/processes';
 import { labSite, SaveFolder, saveFirstReady } from '@kubelab/lab/saves';
+import { KUBELAB_VERSION } from '@kubelab/lab/self';
 import { adminClient } from '../cluster/clients.ts';
-import { restartFrozenKubelets, setStopping, stopContainersOf } from '../cluster/end-pods.ts';
+import { restartFrozenKubelets, setStopping } from '../cluster/end-pods.ts';
 import { FailingMembers } from '../cluster/failing.ts';
 import { awaitFinisher } from '../cluster/finisher.ts';
 import { Restart } from '../cluster/restart.ts';
+import { otherVersion, requireThisVersion } from '../cluster/running-version.ts';
 import {
   controllersReady,
   dnsReady,
@@ -63,6 +59,7 @@ import { ensureClusterInfo } from '../join/cluster-info.ts';
 import { refreshKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { type Reporter, SILENT, type Step } from '../reporter.ts';
 import { advertiseRegistry } from '../up/registry-hosting.ts';
+import { stopProcesses } from './stop.ts';
 
 /** An add-on's pod may be unable to start, for example because its node is stopped. */
 const ADDONS_MS = 30_000;
@@ -95,9 +92,11 @@ export async function startMembers(
   await awaitFinisher(opened.folder, report.info);
   const lab = await withLatestState(opened);
   const members = chosen.map(({ name }) => requireMember(lab.plan, name));
+  const states = await lab.driver.status(lab);
+  await requireThisVersion(lab, states);
   // A lab that an earlier version created may lack certificates that this version needs.
   await completePki(lab);
-  await using restart = new Restart(lab, await lab.driver.status(lab), members, report);
+  await using restart = new Restart(lab, states, members, report);
   // An interrupted `up` may have stored the plan, but not the files that follow from it.
   const { managesMembers, hasControlPlane } = describeLab(lab.plan);
   if (managesMembers && hasControlPlane) await writeMemberFiles(lab);
@@ -128,7 +127,7 @@ export async function bringUp(
   const startMs = performance.now();
   const withoutPlugin = await (describeLab(open.plan).hasControlPlane
     ? startCluster(open, report, waitMs, undo)
-    : startJoined(open));
+    : startJoined(open, report));
   return { lab: open, tookMs: performance.now() - startMs, withoutPlugin };
 }
 
@@ -149,7 +148,7 @@ async function startCluster(
   const sinceMs = (await driver.wake?.(report.warn)) ?? Date.now();
   await driver.clearLeftovers(lab);
   await renewCertificates(lab, report, sinceMs);
-  const before = await driver.status(lab);
+  const before = await stopOtherVersion(lab, report);
   await requireFreePort(lab, before);
   const failing = new FailingMembers(lab, before);
   const thawed = await restartFrozenKubelets(lab, plan.members);
@@ -365,12 +364,29 @@ function startSteps(
 }
 
 /** Starts a joined lab, whose only member is a node that belongs to another lab's cluster. */
-async function startJoined(lab: OpenLab): Promise<readonly string[]> {
+async function startJoined(lab: OpenLab, report: Reporter): Promise<readonly string[]> {
   await lab.driver.clearLeftovers(lab);
+  await stopOtherVersion(lab, report);
   await lab.driver.prepare(lab, () => undefined);
   await restartFrozenKubelets(lab, lab.plan.members);
   await lab.driver.start(lab, lab.plan.members);
   return [];
+}
+
+/** Stops the lab if it runs another version of kubelab. Returns the states of its members afterwards. */
+async function stopOtherVersion(
+  lab: OpenLab,
+  { info }: Reporter,
+): Promise<ReadonlyMap<string, MemberStatus>> {
+  const states = await lab.driver.status(lab);
+  const problem = otherVersion(lab.plan, states);
+  if (problem === undefined) return states;
+
+  info(`Restarting with kubelab ${KUBELAB_VERSION}, because ${problem}. Pods and files are kept.`);
+  // Building the image takes minutes and may fail, so the lab keeps running until then.
+  await lab.driver.prepare(lab, info);
+  await stopProcesses(lab);
+  return lab.driver.status(lab);
 }
 
 /**
@@ -379,9 +395,7 @@ async function startJoined(lab: OpenLab): Promise<readonly string[]> {
  */
 async function renewCertificates(lab: OpenLab, { warn }: Reporter, membersNowMs: number): Promise<void> {
   if (await completePki(lab, membersNowMs)) {
-    await stopContainersOf(lab, lab.plan.members);
-    await stopPublisher(lab);
-    await lab.driver.stopAll(lab);
+    await stopProcesses(lab);
     await ensurePki(lab, membersNowMs);
     warn("Renewed the lab's certificates, which had expired, had less than 90 days left or were damaged.");
   }

@@ -7,13 +7,16 @@ import { endPodsOf, stopContainersOf } from '../cluster/end-pods.ts';
 
 /** Stops all members and keeps their data. Containers stop gracefully first, and their pods do not fail. */
 export async function stopLab(lab: OpenLab): Promise<void> {
-  await logFault(lab.folder.images, 'stop', lab.plan.members, async () => {
-    await stopContainersOf(lab, lab.plan.members);
-    await stopPublisher(lab);
-    await lab.driver.stopAll(lab);
-  });
+  await logFault(lab.folder.images, 'stop', lab.plan.members, () => stopProcesses(lab));
   await markDown(lab, lab.plan.members);
   await flushLab(lab);
+}
+
+/** Like `stopLab`, but without a record, for a lab that is about to start again. */
+export async function stopProcesses(lab: OpenLab): Promise<void> {
+  await stopContainersOf(lab, lab.plan.members);
+  await stopPublisher(lab);
+  await lab.driver.stopAll(lab);
 }
 
 /** Stops these members gracefully. A node terminates its pods first, like a machine that shuts down. */

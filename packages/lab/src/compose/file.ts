@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { memberCidrIpv6 } from '../core/ip-family.ts';
 import { memberCommand } from '../core/member-command.ts';
 import { inside, type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
@@ -21,6 +22,8 @@ import { ANY_ENGINE } from '../drivers/docker/core/engine.ts';
 import { PUBLIC_BASE } from '../drivers/docker/image.ts';
 import { KEPT_FOLDERS, keptVolumeName } from '../drivers/docker/kept-folders.ts';
 import { MTU_OPTION } from '../drivers/docker/network.ts';
+import { LABELS } from '../drivers/docker/objects.ts';
+import { KUBELAB_VERSION } from '../version.ts';
 import {
   API_PORT_VARIABLE,
   composePlan,
@@ -32,7 +35,8 @@ import {
   WEB_TLS_PORT_VARIABLE,
 } from './plan.ts';
 
-const IMAGE = 'kubelab:latest';
+/** `composeFile` adds the tag. */
+const IMAGE = 'kubelab';
 const ENGINE_SOCKET = `\${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock`;
 /**
  * Users can override each of these capabilities with a `KUBELAB_CAP_<name>` variable, because Compose fails if the engine lacks a requested
@@ -42,10 +46,25 @@ const OPTIONAL_CAPABILITIES = POD_CAPABILITIES.map((name) => `\${KUBELAB_CAP_${n
 
 type Service = Readonly<Record<string, unknown>>;
 
-/**
- * Returns the contents of `docker-compose.yml` as an object. Each process is a service with the same command as under the docker driver.
- */
+/** Returns the contents of `docker-compose.yml` as an object. */
 export function composeFile(): Readonly<Record<string, unknown>> {
+  const { services, volumes } = untaggedFile();
+  const own = { image: composeImage(), labels: { [LABELS.version]: KUBELAB_VERSION } };
+  const tagged = Object.entries(services).map(([name, service]) => [name, { ...service, ...own }]);
+  return { services: Object.fromEntries(tagged), volumes };
+}
+
+/**
+ * Returns the name of Compose's image. Compose builds an image only if it is missing, so the tag changes with
+ * each release and with each change of the Compose files.
+ */
+export function composeImage(): string {
+  const files = JSON.stringify([untaggedFile(), composeOverlay('dual'), composeOverlay('ipv6')]);
+  return `${IMAGE}:${KUBELAB_VERSION}-${hash('sha256', files).slice(0, 8)}`;
+}
+
+/** Each process is a service with the same command as under the docker driver. */
+function untaggedFile() {
   const plan = composePlan();
   const members = Object.fromEntries(plan.members.map((member) => [member.name, serviceOf(plan, member)]));
   const volumes = plan.members

@@ -19,7 +19,12 @@ export interface MemberStatus {
   readonly container?: string | undefined;
   /** The number of times that the member has exited and been restarted. */
   readonly restarts?: number | undefined;
-  /** Unknown for a static pod, and for a member that version 0.6.0 or earlier has started. */
+  /**
+   * The version of kubelab that runs the member, or that would run it again without an update. It is empty for
+   * releases until 0.7.0. A static pod has none, because it runs its node's version.
+   */
+  readonly version?: string | undefined;
+  /** Unknown for a static pod. */
   readonly startedWith?: StartedWith | undefined;
 }
 

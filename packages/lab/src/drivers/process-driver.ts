@@ -107,7 +107,7 @@ export abstract class ProcessDriver implements Driver {
 
   async status(lab: DriverLab): Promise<ReadonlyMap<string, MemberStatus>> {
     const reply = await askSupervisor(lab.folder.socket, { op: 'status' });
-    const processes = reply?.ok === true ? reply.processes : [];
+    const { processes, version = '' } = reply?.ok === true ? reply : { processes: [] };
     return new Map(
       processes.map((process: KeptProcess) => [
         process.name,
@@ -115,6 +115,7 @@ export abstract class ProcessDriver implements Driver {
           state: STATES[process.state],
           pid: process.pid,
           restarts: process.restarts,
+          version,
           startedWith: process.startedWith,
           isCut: pathExists(lab.folder.cutFile(process.name)),
         },
@@ -255,21 +256,7 @@ async function ask(lab: DriverLab, request: SupervisorRequest): Promise<void> {
       `the supervisor of lab "${lab.plan.name}" is not running: run "kubelab start --name ${lab.plan.name}" to start it`,
     );
   }
-  if (reply.ok) return;
-  if (!(await hasEarlierSupervisor(lab))) throw new Error(reply.error);
-
-  // The supervisor runs the code that it started with, which may not know about a newer kind of member.
-  const [stop, start] = ['stop', 'start'].map((verb) => `"kubelab ${verb} --name ${lab.plan.name}"`);
-  throw new Error(
-    `an earlier version of kubelab is running this lab, and it reported "${reply.error}": run ${stop} and ${start} to update the lab`,
-  );
-}
-
-/** Reports whether the supervisor is from a version that did not record how it started its members. */
-async function hasEarlierSupervisor({ folder }: DriverLab): Promise<boolean> {
-  const reply = await askSupervisor(folder.socket, { op: 'status' });
-  const running = reply?.ok === true ? reply.processes.filter(({ state }) => state === 'running') : [];
-  return running.length > 0 && running.every(({ startedWith }) => startedWith === undefined);
+  if (!reply.ok) throw new Error(reply.error);
 }
 
 /** Starts the lab's supervisor, detached from this terminal, unless it already runs. */

@@ -4,11 +4,14 @@ import type { PublishedPort } from '../core/publishing.ts';
 import { hasCode } from '../files.ts';
 import type { KeptProcess } from '../processes/process-manager.ts';
 
-/** A request from the CLI to a lab's supervisor. The request and its response are each one line of JSON. */
+/**
+ * A request from the CLI to a lab's supervisor. The request and its response are each one line of JSON. Any
+ * version must be able to stop a lab, so `status`, `stop` and `shutdown` keep their form.
+ */
 export type SupervisorRequest =
   /** With `withPorts`, the Services' ports on localhost are brought up to date, and listed in the reply. */
   | { readonly op: 'status' | 'links' | 'shutdown'; readonly withPorts?: boolean }
-  /** `others` are started after `member`. Supervisors of earlier versions ignore this field. */
+  /** `others` are started after `member`. */
   | { readonly op: 'start'; readonly member: string; readonly others?: readonly string[] }
   | { readonly op: 'stop' | 'power-off' | 'kill' | 'pause' | 'resume'; readonly member: string };
 
@@ -16,6 +19,8 @@ export type SupervisorReply =
   | {
       readonly ok: true;
       readonly pid: number;
+      /** The supervisor's version of kubelab. Releases until 0.7.0 do not report it. */
+      readonly version?: string;
       readonly processes: readonly KeptProcess[];
       /** The reply to `withPorts`, if the lab publishes Services. */
       readonly ports?: readonly PublishedPort[] | undefined;

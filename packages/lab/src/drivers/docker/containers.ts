@@ -11,6 +11,7 @@ import { holdsNodeState, hostPathOf, type NodeMount } from '../../core/mounts.ts
 import { findMember, type LabPlan, type MemberPlan, machineName } from '../../core/plan.ts';
 import { desiredState } from '../../core/restarts.ts';
 import type { MemberState } from '../driver.ts';
+import { KUBELAB_VERSION } from '../../version.ts';
 import { KEPT_FOLDERS, keptFolders, keptVolumeName, NODE_MANIFESTS } from './kept-folders.ts';
 import { LABELS } from './objects.ts';
 import { sharedCommand, sharingWith } from './shared-container.ts';
@@ -18,13 +19,11 @@ import { sharedCommand, sharingWith } from './shared-container.ts';
 /** The folders inside every member's container. */
 export const CONTAINER_PATHS = { config: '/etc/kubelab', data: '/var/lib/kubelab' } as const;
 export const IMAGE_CACHE = '/var/cache/kubelab-images';
-/** These are variables instead of flags, because Compose may run an older image, which would reject the flags. */
 export const IMAGE_CACHE_VARIABLES = {
   KUBELAB_IMAGES_CACHE_DIR: IMAGE_CACHE,
   KUBELAB_IMAGES_CONFIG_DIR: CONTAINER_PATHS.config,
 };
-/** The script must stay at this path, because Compose keeps using images that earlier versions built. */
-const REAPER = '/kubelab/packages/cli/src/node/reap.sh';
+const REAPER = '/kubelab/packages/node/src/reap.sh';
 /** The script that starts kubelab in any of its images. */
 export const MEMBER = '/kubelab/images/member.sh';
 
@@ -175,7 +174,7 @@ export function containerSpec(
 function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {
   const name = member.process ?? member.name;
   const sharing = sharingWith(plan, member);
-  const labels = [...context.labels, `${LABELS.member}=${name}`];
+  const labels = [...context.labels, `${LABELS.member}=${name}`, `${LABELS.version}=${KUBELAB_VERSION}`];
   const joinsKind = joinsKindNetwork(plan, member);
   // On the shared `kind` network, use the unique container name as the host name. The engine's DNS also resolves host names, so a generic
   // one such as `apiserver-1` could resolve to another cluster's API server.

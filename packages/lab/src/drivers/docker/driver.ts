@@ -531,13 +531,23 @@ function filtersOf(plan: LabPlan): string[] {
 async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
   const list = await docker('ps', '--all', '--quiet', ...filtersOf(plan));
   const ids = list.split('\n').filter(Boolean);
-  const label = (name: string) => `{{index .Config.Labels "${name}"}}`;
+  // Without `or`, a missing label is printed as "<no value>".
+  const label = (name: string) => `{{or (index .Config.Labels "${name}") ""}}`;
   const member = label(plan.compose === undefined ? LABELS.member : COMPOSE_LABELS.service);
-  const labels = [member, label(LABELS.spec), label(LABELS.startedWith)].join(' ');
+  const labels = [member, label(LABELS.spec), label(LABELS.version), label(LABELS.startedWith)].join(' ');
   const format = `{{.Id}} {{.State.Status}} {{.State.Pid}} {{.Name}} {{.RestartCount}} ${labels}`;
   const containers = (await inspectContainers(ids, format)).map((line) => {
-    const [id = '', state = '', pid = '0', name = '', restarts = '0', member = '', spec = '', ...json] =
-      line.split(' ');
+    const [
+      id = '',
+      state = '',
+      pid = '0',
+      name = '',
+      restarts = '0',
+      member = '',
+      spec = '',
+      version = '',
+      ...json
+    ] = line.split(' ');
     const container: Container = {
       id,
       member,
@@ -546,6 +556,8 @@ async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
       pid: pid === '0' ? undefined : Number(pid),
       container: name.replace(/^\//, ''),
       restarts: Number(restarts),
+      // A stopped container is replaced when it starts, unless it belongs to Compose.
+      version: memberStateOf(state) === 'down' && plan.compose === undefined ? undefined : version,
     };
     return { container, states: attempt(() => JSON.parse(json.join(' ')) as Record<string, StartedWith>) };
   });

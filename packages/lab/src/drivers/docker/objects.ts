@@ -24,6 +24,8 @@ export const LABELS = {
   member: 'kubelab.member',
   spec: 'kubelab.spec',
   startedWith: 'kubelab.started-with',
+  /** The version of kubelab that a member's container runs. Compose sets it too. */
+  version: 'kubelab.version',
   /** On control-plane nodes: the members that run there as static pods. */
   hosted: 'kubelab.hosted',
   /** An additional network that the container is connected to, besides the lab's network. */
