@@ -34,18 +34,12 @@ export async function followConfig(deps: FollowDeps): Promise<() => NodeServer> 
   const { client, events, log, clock, metrics, signal, nodeName } = deps;
   const informers = deps.createInformers();
   const only = { namespace: COREDNS.namespace, fieldSelector: `metadata.name=${COREDNS.name}` };
-  const maps = informers.filtered(ConfigMap, only);
-  // The Corefile has its own watch, because an API server of an earlier version allows only that one.
-  const otherMaps = informers.filtered(ConfigMap, {
-    namespace: COREDNS.namespace,
-    fieldSelector: `metadata.name!=${COREDNS.name}`,
-  });
+  const maps = informers.filtered(ConfigMap, { namespace: COREDNS.namespace });
   const deployments = informers.filtered(Deployment, only);
   informers.start(signal);
 
   const fallback = defaultCorefile(deps.domain);
-  const findMap = (name: string) =>
-    (name === COREDNS.name ? maps : otherMaps).get(`${COREDNS.namespace}/${name}`);
+  const findMap = (name: string) => maps.get(`${COREDNS.namespace}/${name}`);
   const wantedFiles = () => podFiles(deployments.get(KEY)?.spec.template.spec, findMap, fallback);
   const wantedRestart = () => {
     const deployment = deployments.get(KEY);
@@ -147,7 +141,6 @@ export async function followConfig(deps: FollowDeps): Promise<() => NodeServer> 
   }
   const handler = { onAdd: onChange, onUpdate: onChange, onDelete: onChange };
   maps.addHandler(handler);
-  otherMaps.addHandler(handler);
   deployments.addHandler(handler);
   onChange();
   return () => server;

@@ -100,7 +100,7 @@ export class Machine {
     const { plan } = this.#lab;
     if (!(await this.isUsable()))
       throw new Error(
-        `${this.#node} is still starting, or runs an earlier version of kubelab: run "kubelab stop --name ${plan.name}" and try again`,
+        `${this.#node} is still starting: try again in a moment, or see "kubelab logs ${this.#node} --name ${plan.name}"`,
       );
     const kit = pack();
     for (const name of readdirSync(INSIDE)) kit.entry({ name }, readFileSync(join(INSIDE, name)));

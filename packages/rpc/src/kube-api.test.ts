@@ -2,17 +2,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
-import { Channel } from './channel.ts';
 import type { GrpcServer } from './grpc-server/server.ts';
 import { kubeApiClient } from './kube-api-client.ts';
-import {
-  type CallRequest,
-  type CallResponse,
-  type CallsResponse,
-  KUBE_API_SERVICE,
-  type WatchResponse,
-} from './kube-api.ts';
-import { loadProto } from './proto.ts';
+import { type CallRequest, type CallResponse, type WatchResponse } from './kube-api.ts';
 import { type KubeApiHandlers, kubeApiServer } from './serve-kube-api.ts';
 import { isRpcError, UnsentError } from './status.ts';
 
@@ -148,24 +140,4 @@ test('if the connection breaks during a call, the error is not UnsentError', asy
   const server = serverOf(() => server.stop(0).then(() => new Promise(() => undefined)));
   const call = await callerOf(t, server);
   await assert.rejects(call({}), (error) => isRpcError(error) && !(error instanceof UnsentError));
-});
-
-test('the server answers older clients, which multiplex their calls on one stream', async (t) => {
-  const server = serverOf(async ({ path }, info) => {
-    if (path === '/cancelled') await once(info.signal, 'abort');
-    if (path === '/broken') throw new Error('it broke');
-    return ok(`${path} ${info.header('authorization')}`);
-  });
-  const channel = new Channel(`http://127.0.0.1:${await server.listen('127.0.0.1:0')}`);
-  t.after(() => (channel.close(), server.stop(0)));
-  const calls = channel.bidi(loadProto('kubelab-api').service(KUBE_API_SERVICE), 'Calls', {
-    metadata: { authorization: 'a' },
-  });
-  for (const [i, path] of ['/cancelled', '/quick', '/broken'].entries())
-    calls.write({ id: i + 1, request: { verb: 'get', path } });
-  calls.end({ id: 1 });
-  const answers = await calls
-    .map(({ id, response, failure }: CallsResponse) => `${id} ${response ? String(response.body) : failure}`)
-    .toArray();
-  assert.deepEqual(new Set(answers), new Set(['1 /cancelled a', '2 /quick a', '3 it broke']));
 });

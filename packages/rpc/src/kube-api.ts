@@ -27,17 +27,6 @@ export interface CallResponse {
   readonly warnings: readonly string[];
 }
 
-export interface CallsRequest {
-  readonly id: number;
-  readonly request: CallRequest | null;
-}
-
-export interface CallsResponse {
-  readonly id: number;
-  readonly response: CallResponse | null;
-  readonly failure: string;
-}
-
 export interface WatchRequest {
   readonly start?: { readonly id: number; readonly path: string; readonly query: string };
   readonly cancel?: number;

@@ -9,7 +9,7 @@ export interface ContinueToken {
   readonly revision: number;
   /** The first key (`namespace/name`) of the next page. */
   readonly start: string;
-  /** The time at which the list's first page was read. Missing in tokens issued by earlier kubelab releases. */
+  /** The time at which the list's first page was read. Missing in the token with which a client continues an expired list. */
   readonly sinceMs?: number | undefined;
 }
 

@@ -31,8 +31,8 @@ function actualStates({ startedWith = {} }: LabState, states: States): Map<strin
 }
 
 /**
- * Stores a changed plan. Static pods, and members started by an earlier version, do not report their
- * configuration. They are assumed to match the old plan, and that assumption is stored in the same write.
+ * Stores a changed plan. Static pods do not report their configuration.
+ * They are assumed to match the old plan, and that assumption is stored in the same write.
  */
 export async function storePlan(lab: OpenLab, plan: LabPlan, down?: readonly string[]): Promise<OpenLab> {
   const isSame = isDeepStrictEqual(JSON.parse(JSON.stringify(plan)), lab.plan);
@@ -61,7 +61,6 @@ export class Restart implements AsyncDisposable {
   readonly #lab: OpenLab;
   readonly #states: States;
   readonly #report: Reporter;
-  readonly #includesSupervisor: boolean;
   #finisher: Disposable | undefined;
   #hasBegun = false;
 
@@ -71,21 +70,11 @@ export class Restart implements AsyncDisposable {
     const names = new Set(candidates.map(({ name }) => name));
     const actual = new Map([...actualStates(lab.state, states)].filter(([name]) => names.has(name)));
     const restarts = planRestarts(plan, actual);
-    // The supervisor builds its members' command lines. If it does not report `startedWith`, it is from an
-    // earlier version that may not support add-ons, so changing them restarts the supervisor too.
-    this.#includesSupervisor =
-      describeLab(plan).hasSupervisor &&
-      restarts.some(({ member }) => {
-        const isReported = member.host !== undefined || states.get(member.name)?.startedWith !== undefined;
-        return !isReported && !isDeepStrictEqual(actual.get(member.name)?.settings.addons, plan.addons);
-      });
 
     this.#lab = lab;
     this.#states = states;
     this.#report = report;
-    this.members = this.#includesSupervisor
-      ? plan.members.filter((member) => this.#isUp(member))
-      : restarts.map(({ member }) => member);
+    this.members = restarts.map(({ member }) => member);
     this.nodes = this.members.filter(({ kind }) => kind === 'node');
     this.held = membersOf(plan, 'controller-manager').filter(
       (each) => this.nodes.length > 0 && this.#isUp(each),
@@ -97,10 +86,6 @@ export class Restart implements AsyncDisposable {
         `Restarting ${listNames(group.map(({ member }) => member.name))} to change ${changes}.${kept}`,
       );
     }
-    if (this.#includesSupervisor)
-      report.info(
-        'The add-ons need a restart of the whole lab, because an earlier version of kubelab started it.',
-      );
   }
 
   /** Stops the outdated members. Call it before starting any member, even if none is outdated. */
@@ -124,7 +109,6 @@ export class Restart implements AsyncDisposable {
       if (members.length > 0) tell?.(`waiting for ${listNames(members.map(({ name }) => name))} to stop`);
       await inTurns(members, (member) => driver.stop(lab, member));
     }
-    if (this.#includesSupervisor) await driver.stopAll(lab);
 
     // Drop the records of members that are down, because they will start with the plan's current settings.
     const stopped = new Set(this.#stopped.map(({ name }) => name));

@@ -133,7 +133,6 @@ interface DownloadLine {
   readonly id?: string;
   readonly bytes?: number;
   readonly totalBytes?: number;
-  readonly isDone?: boolean;
   readonly error?: string;
 }
 
@@ -141,7 +140,7 @@ function serverCache(mirrors: string, get: Get): ImageCache {
   return {
     async resolve(name) {
       const answer = await get('resolve', { name, architecture: ARCH, mirrors });
-      // An image server of 0.6.0, or one without a cache, gives no reason.
+      // An image server without a cache gives no reason.
       const text = answer.code === 404 ? await textOf(answer.body) : undefined;
       if (text === '') return { problem: 'the image server does not cache this image' };
       return text === undefined ? must(await jsonOf<CacheAnswer>(answer)) : (JSON.parse(text) as CacheAnswer);
@@ -155,7 +154,7 @@ function serverCache(mirrors: string, get: Get): ImageCache {
   };
 }
 
-/** Resolves when the runtime can begin. With an image server of 0.6.0, that is after the whole download. */
+/** Resolves when the runtime can begin. */
 async function openDownload(
   get: Get,
   image: Record<string, string>,
@@ -168,9 +167,8 @@ async function openDownload(
   const begun = Promise.withResolvers<string>();
   const follow = async () => {
     for await (const line of linesOf(body)) {
-      const { id, isDone, error, ...sizes } = JSON.parse(line) as DownloadLine;
+      const { id, error, ...sizes } = JSON.parse(line) as DownloadLine;
       if (error !== undefined) throw new Error(error);
-      if (isDone === true) return begun.resolve('');
       if (id === undefined) onProgress(sizes);
       else begun.resolve(id);
     }
@@ -186,7 +184,7 @@ async function openDownload(
   return {
     failure: failure.signal,
     // A file needs no timeout, because the download's own connection shows that the server is alive.
-    open: (kind, digest) => get(kind, { digest, id }, id === '' ? undefined : 0),
+    open: (kind, digest) => get(kind, { digest, id }, 0),
     [Symbol.dispose]: () => void body.destroy(),
   };
 }

@@ -142,21 +142,6 @@ test('VOL-4 the volumes of an earlier release keep their place, data, owners and
   paths.forEach(assertPrivate);
 });
 
-test('tmpfs volumes that an earlier release put elsewhere stay there until their pod is deleted', async (t) => {
-  const { volumes, folder } = testNode(t);
-  const paths = [
-    folder('secrets/u1/volumes/kubernetes.io~secret/v0'),
-    folder('pods/u1/volumes/kubernetes.io~empty-dir-memory/v1'),
-  ];
-  assert.deepEqual((await start(volumes, podWith(SECRET, { emptyDir: { medium: 'Memory' } }))).paths, paths);
-  await volumes.tearDown('u1');
-  assert.deepEqual(paths.filter(fs.existsSync), []);
-
-  // A user's own files in that place must not be cleaned up as if they belonged to a pod.
-  folder('secrets/registry');
-  assert.deepEqual(await volumes.podUids(), []);
-});
-
 test("a new pod's fsGroup adds permissions to a claim, and keeps its owner", async (t) => {
   const { volumes, claim, folder } = testNode(t);
   const [lab, disk] = [folder('volumes/pvc-1'), folder('disk')];

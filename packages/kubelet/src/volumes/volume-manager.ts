@@ -154,18 +154,18 @@ export class VolumeManager {
       throw new VolumeError(`MountVolume.SetUp failed for volume "${volume.name}" : ${errorMessage(error)}`);
     };
 
-    await hostData?.mountKept().catch(explain);
-    const prepared = await this.#prepare(pod, volume);
+    const prepared = await this.#prepare(pod, volume, hostData);
     await hostData?.use(pod, volume.name, prepared.nodePath).catch(explain);
     return prepared;
   }
 
-  async #prepare(pod: PodObject, volume: VolumeSpec): Promise<PreparedVolume> {
+  async #prepare(pod: PodObject, volume: VolumeSpec, hostData?: HostData): Promise<PreparedVolume> {
     const { mounting, plugins } = this.#stateOf(pod.metadata.uid);
     const known = plugins.get(volume.name) ?? pluginName(volume);
     plugins.set(volume.name, known);
     const ended = timeMount(this.#options.metrics, this.#options.clock);
-    const setUp = this.#setUpOne(pod, volume);
+    const setUpOne = () => this.#setUpOne(pod, volume);
+    const setUp = hostData?.mountKept().then(setUpOne) ?? setUpOne();
     if ((claimNameOf(pod, volume) ?? volume.csi ?? volume.nfs ?? volume.emptyDir) !== undefined)
       mounting.add(setUp);
     try {
@@ -275,19 +275,8 @@ export class VolumeManager {
     if (labVolumes !== undefined) await cleanFolders(client, labVolumes, node);
   }
 
-  #oldSecretFolder(uid = ''): string {
-    return join(this.#options.rootDir, 'secrets', uid);
-  }
-
   #folderOf(pod: PodObject, volume: VolumeSpec): string {
-    const { uid } = pod.metadata;
-    const path = join('volumes', pluginOf(volume), volume.name);
-    const own = join(this.podFolder(uid), path);
-    // Releases before 0.6.0 kept tmpfs volumes elsewhere, and running containers may still have them mounted.
-    const old = volume.emptyDir
-      ? join(`${dirname(own)}-memory`, volume.name)
-      : join(this.#oldSecretFolder(uid), path);
-    return isInMemory(volume) && pathExists(old) ? old : own;
+    return join(this.podFolder(pod.metadata.uid), 'volumes', pluginOf(volume), volume.name);
   }
 
   podFolder(uid: string): string {
@@ -476,7 +465,6 @@ export class VolumeManager {
     const inMemory = (await namesIn(folder)).filter((plugin) => MEMORY_PLUGIN.test(plugin));
     for (const parent of inMemory.map((plugin) => join(folder, plugin)))
       await unmount((await namesIn(parent)).map((name) => join(parent, name)));
-    await removeTree(this.#oldSecretFolder(uid));
     await removeTree(folder);
   }
 }

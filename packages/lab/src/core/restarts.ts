@@ -101,10 +101,7 @@ function differences(plan: LabPlan, member: MemberPlan, has: StartedWith): strin
   const wants = desiredState(plan, member);
   const differing = (actual: Values, desired: Values) =>
     Object.keys({ ...actual, ...desired }).filter((name) => !isDeepStrictEqual(actual[name], desired[name]));
-  // An input that an earlier version did not record is unknown, and does not count as changed.
-  const inputs = differing(has.inputs, wants.inputs).filter(
-    (name) => name in has.inputs && name in wants.inputs,
-  );
+  const inputs = differing(has.inputs, wants.inputs);
   const settings = differing(has.settings, wants.settings);
   if (settings.length === 0) return inputs;
 
