@@ -170,6 +170,13 @@ export const kubeletFlags = {
       name === 'cgroupfs' || name === 'systemd' ? undefined : 'must be cgroupfs or systemd',
     description: 'the cgroup driver; only cgroupfs is supported, and systemd is ignored with a warning',
   },
+  'pod-max-pids': {
+    type: 'number',
+    field: 'podPidsLimit',
+    default: -1,
+    description:
+      'the maximum number of processes and threads in each pod; with -1, only the limit for all pods together applies',
+  },
   'cgroup-root': {
     type: 'string',
     field: 'cgroupRoot',

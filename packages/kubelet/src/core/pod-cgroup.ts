@@ -11,7 +11,16 @@ export interface CgroupSettings {
   readonly cpuShares: number;
   readonly cpuQuotaUs?: number | undefined;
   readonly memoryBytes?: number | undefined;
+  /** Unlike the other limits, a missing one is left as it is. */
+  readonly pids?: number | undefined;
 }
+
+/**
+ * The number of processes and threads that a node's pods may have together. Kubernetes has no such limit by
+ * default, but its nodes do not share their process IDs with the user's desktop. The limit leaves out the
+ * kubelet and the runtime, which need new threads to stop a pod.
+ */
+export const NODE_PIDS = 8192;
 
 /** The folders of the QoS classes. Guaranteed pods are directly in `kubepods`. */
 export const QOS_FOLDERS = { Guaranteed: '', Burstable: '/burstable', BestEffort: '/besteffort' } as const;
@@ -60,22 +69,26 @@ export const BEST_EFFORT_SETTINGS: CgroupSettings = { cpuShares: cpuShares(0) };
  * hierarchy's name.
  */
 export function cgroupFiles(
-  { cpuShares: shares, cpuQuotaUs, memoryBytes }: CgroupSettings,
+  { cpuShares: shares, cpuQuotaUs, memoryBytes, pids }: CgroupSettings,
   cgroup: string,
   version: CgroupVersion,
 ): readonly (readonly [file: string, value: string])[] {
+  const ofPids = (folder: string) =>
+    pids === undefined ? [] : [[`${folder}/pids.max`, String(pids)] as const];
   if (version === 1)
     return [
       [`cpu${cgroup}/cpu.shares`, String(shares)],
       [`cpu${cgroup}/cpu.cfs_period_us`, String(CPU_PERIOD_US)],
       [`cpu${cgroup}/cpu.cfs_quota_us`, String(cpuQuotaUs ?? -1)],
       [`memory${cgroup}/memory.limit_in_bytes`, String(memoryBytes ?? -1)],
+      ...ofPids(`pids${cgroup}`),
     ];
   const folder = cgroup.slice(1);
   return [
     [`${folder}/cpu.weight`, String(cpuWeight(shares))],
     [`${folder}/cpu.max`, `${cpuQuotaUs ?? 'max'} ${CPU_PERIOD_US}`],
     [`${folder}/memory.max`, String(memoryBytes ?? 'max')],
+    ...ofPids(folder),
   ];
 }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -41,6 +41,33 @@ test('without the memory controller, only CPU settings reach the cgroups and the
 });
 
 for (const version of [1, 2]) {
+  test(`the processes of all pods, and of each pod if asked, are limited with cgroup v${version}`, async (t) => {
+    const mount = await mkdtemp(join(tmpdir(), 'cgroups-'));
+    t.after(() => rm(mount, { recursive: true }));
+    const size = { cpuMillis: 4000, memoryBytes: 2 ** 32 };
+    const options = {
+      root: '/',
+      log: silentLogger,
+      mount,
+      pods: () => [equal],
+      size,
+      allocatable: size,
+      podPids: 50,
+    };
+    assert.throws(() => new PodCgroups(options), /needs the pids cgroup controller/);
+
+    const top = version === 1 ? join(mount, 'pids') : mount;
+    await mkdir(top, { recursive: true });
+    await writeFile(join(top, version === 1 ? 'cgroup.procs' : 'cgroup.controllers'), 'cpu memory pids');
+    const cgroups = new PodCgroups(options);
+    await cgroups.enforceAllocatable();
+    await cgroups.prepare(equal);
+
+    const read = (file: string) => readFile(join(top, 'kubepods', file), 'utf8');
+    assert.deepEqual([await read('pids.max'), await read('podequal/pids.max')], ['8192', '50']);
+    if (version === 2) assert.equal(await read('cgroup.subtree_control'), '+cpu +memory +pids');
+  });
+
   test(`pod cgroups are nested under their QoS class with cgroup v${version}`, async (t) => {
     const mount = await mkdtemp(join(tmpdir(), 'cgroups-'));
     t.after(() => rm(mount, { recursive: true }));

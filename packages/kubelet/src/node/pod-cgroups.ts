@@ -1,5 +1,5 @@
 import { podQosClass } from '@kubelab/api';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { DEFAULT_BUCKETS, errorMessage, histogram, type Logger } from '@kubelab/component-base';
@@ -10,6 +10,7 @@ import {
   burstableSettings,
   cgroupFiles,
   type CgroupSettings,
+  NODE_PIDS,
   podCgroupSettings,
   QOS_FOLDERS,
   widest,
@@ -25,6 +26,8 @@ export interface PodCgroupsOptions {
   readonly size: NodeSize;
   /** The resources that all pods may use together: the node's size minus what is reserved for its own processes. */
   readonly allocatable: NodeSize;
+  /** `--pod-max-pids`, if it is positive. */
+  readonly podPids?: number | undefined;
   /** All pods of the node that have not terminated. */
   readonly pods: () => readonly PodObject[];
   /** The mount point of the cgroup file system. */
@@ -46,7 +49,14 @@ function controllersOf({ missingControllers = [] }: NodeSize): string[] {
 }
 
 /** Creates the manager of the pod cgroups, or returns undefined if this node does not use pod cgroups. */
-export function podCgroups({ clock, facts, log, metrics, workers }: KubeletContext): PodCgroups | undefined {
+export function podCgroups({
+  clock,
+  facts,
+  flags,
+  log,
+  metrics,
+  workers,
+}: KubeletContext): PodCgroups | undefined {
   const { cgroupRoot: root, size, unreserved: allocatable } = facts;
   if (root === undefined || controllersOf(size).length === 0) return undefined;
   const time = (operation: string) => {
@@ -54,7 +64,8 @@ export function podCgroups({ clock, facts, log, metrics, workers }: KubeletConte
     return () =>
       metrics.observe(DURATION, { operation_type: operation }, (clock.monotonic() - startMs) / 1000);
   };
-  return new PodCgroups({ root, log, size, allocatable, time, pods: () => workers.admitted() });
+  const podPids = flags['pod-max-pids'] > 0 ? flags['pod-max-pids'] : undefined;
+  return new PodCgroups({ root, log, size, allocatable, podPids, time, pods: () => workers.admitted() });
 }
 
 /** Manages the parent cgroups of containers: `kubepods`, the QoS cgroups, and one cgroup per pod. */
@@ -74,16 +85,24 @@ export class PodCgroups {
     this.#parent = join('/', options.root, 'kubepods');
     this.#mount = options.mount ?? '/sys/fs/cgroup';
     this.#isUnified = existsSync(join(this.#mount, 'cgroup.controllers'));
-    this.#controllers = controllersOf(options.size);
+
+    const hasPids = this.#hasPidsController();
+    if (!hasPids && options.podPids !== undefined)
+      throw new Error('--pod-max-pids needs the pids cgroup controller, which is not available');
+    this.#controllers = [...controllersOf(options.size), ...(hasPids ? ['pids'] : [])];
   }
 
   /** Limits all pods together to the allocatable resources. Returns false if the node does not permit that. */
   async enforceAllocatable(): Promise<boolean> {
-    const { allocatable, size, log } = this.#options;
+    const { allocatable, size, log, podPids = 0 } = this.#options;
     const memoryBytes = allocatable.memoryBytes < size.memoryBytes ? allocatable.memoryBytes : undefined;
     try {
       if (this.#isUnified) await this.#delegate(`${this.#parent}/any`);
-      await this.#write(this.#parent, { cpuShares: cpuShares(allocatable.cpuMillis), memoryBytes });
+      await this.#write(this.#parent, {
+        cpuShares: cpuShares(allocatable.cpuMillis),
+        memoryBytes,
+        pids: Math.max(NODE_PIDS, podPids),
+      });
       return true;
     } catch (error) {
       log.warn('cannot enforce node allocatable, so pods may use reserved resources', {
@@ -99,7 +118,8 @@ export class PodCgroups {
     try {
       if (this.#isUnified) await this.#delegate(cgroup);
       await this.#weighClasses();
-      await this.#write(cgroup, podCgroupSettings(pod, this.#options.size), 'create');
+      const { size, podPids: pids } = this.#options;
+      await this.#write(cgroup, { ...podCgroupSettings(pod, size), pids }, 'create');
       return cgroup;
     } catch (error) {
       this.#options.log.warn('pod-level limits are not enforced', {
@@ -168,6 +188,14 @@ export class PodCgroups {
     const folders = Object.values(QOS_FOLDERS).map((folder) => this.#folder(this.#parent + folder));
     const names = await Promise.all(folders.map(namesIn));
     return names.flat().flatMap((name) => POD_UID.exec(name)?.[1] ?? []);
+  }
+
+  #hasPidsController(): boolean {
+    const { root } = this.#options;
+    if (!this.#isUnified) return existsSync(join(this.#mount, 'pids', root, 'cgroup.procs'));
+
+    const file = join(this.#mount, root, 'cgroup.controllers');
+    return existsSync(file) && /\bpids\b/.test(readFileSync(file, 'utf8'));
   }
 
   #find(podUid: string): string | undefined {
