@@ -1,6 +1,7 @@
 /** Opens an existing lab and operates its members. The other entry points of the package are in `entries/`. */
 export type { DriverLab, MemberState, MemberStatus, TerminalOptions } from './drivers/driver.ts';
 export { askSupervisor, serveSupervisor, type SupervisorRequest } from './drivers/supervisor-protocol.ts';
+export { editedManifest } from './drivers/static-pods.ts';
 export { lastFault, type LastFault, logFault, loggedFaults, loggedResets } from './fault-log.ts';
 export { withdrawClaim } from './folder/claims.ts';
 export { LabFolder, labHome, labNames, type LabState } from './folder/folder.ts';

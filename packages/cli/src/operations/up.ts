@@ -49,6 +49,7 @@ import { withLike } from '../up/core/like.ts';
 import { nodesOfRequest } from '../up/core/node-order.ts';
 import { choosePublishing } from '../up/core/publishing.ts';
 import { needsContainerd, withinDriverLimits } from '../up/driver-limits.ts';
+import { requireOwnManifests } from '../up/edited-manifests.ts';
 import type { UpFlags } from '../up/flags.ts';
 import { requireOwnVersion } from '../up/other-version.ts';
 import { proxyChoice, requireProxyMode } from '../up/proxy-mode.ts';
@@ -165,6 +166,7 @@ async function extendLab(
   const held = wanted.filter((port) => published?.some((each) => each.hostPort === port && !each.problem));
   const change = (allocate: Allocator) => changePlan(withGaps(state.plan, gaps ?? []), request, allocate);
   const plan = await claimPlan(folder, state.plan, request, change, held);
+  await requireOwnManifests(existing, plan);
 
   // Without an API server nothing can be changed, so the whole lab is started.
   const hasApi = membersOf(plan, 'apiserver').some(({ name }) => !state.down.includes(name));

@@ -19,7 +19,13 @@ import { run } from '../run.ts';
 import { testPlan } from '../testing/plans.ts';
 import { addMountPoints, placeManifest } from './docker/static-pods.ts';
 import { podFiles } from './pod-files.ts';
-import { moveManifestAway, nodeConfigFolder, placePodFiles, withoutManifests } from './static-pods.ts';
+import {
+  editedManifest,
+  moveManifestAway,
+  nodeConfigFolder,
+  placePodFiles,
+  withoutManifests,
+} from './static-pods.ts';
 
 const KUBEADM = testPlan({ driver: 'docker', controlPlanePods: true });
 /** The plan of a lab that an earlier version created. */
@@ -49,7 +55,9 @@ for (const [plan, file] of [
       return read(`manifests/${file}`);
     };
     assert.deepEqual([await start('lab'), await start('newer lab')], ['lab', 'newer lab']);
+    assert.equal(await editedManifest(lab, member('etcd-1')), undefined);
     await writeFile(path(`manifests/${file}`), 'user');
+    assert.equal(await editedManifest(lab, member('etcd-1')), `/etc/kubernetes/manifests/${file}`);
     assert.equal(await start('newer lab'), 'user');
     await moveManifestAway(lab, member('etcd-1'));
     assert.deepEqual(await readdir(path('manifests')), []);

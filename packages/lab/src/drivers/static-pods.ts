@@ -58,8 +58,7 @@ export async function placePodFiles(
   const node = new NodeConfig(lab, member, onNode);
   const place = async (file: string, text: string, mode: number, earlier?: string) => {
     const record = node.recordOf(file);
-    const recorded = ((await readFile(record, 'utf8').catch(ifMissing)) ?? '').split('\n');
-    const known = earlier === undefined ? recorded : [...recorded, digestOf(earlier)];
+    const known = await generatedDigests(record, earlier);
     const found = await node.read(file);
     const isEdited = found !== undefined && found !== text && !known.includes(digestOf(found));
     if (!isEdited && found !== text) await node.write(file, text, mode);
@@ -77,14 +76,32 @@ export async function placePodFiles(
       await place(file, text, file.endsWith('.crt') ? 0o644 : 0o600);
   const name = manifestFile(lab.plan, member);
   if ((await node.read(`${MANIFESTS}/${name}`)) === undefined) await node.move(name, `${MANIFESTS}/${name}`);
-  // Earlier versions of kubelab kept a full copy of the manifest that they had written, in `manifest.json`.
-  const earlier = await readFile(join(lab.folder.config(member.name), 'manifest.json'), 'utf8').catch(
-    ifMissing,
-  );
+  const earlier = await earlierManifest(lab, member);
   // Make the manifest world-readable, so that the host's user can still read it after root has edited it on the node. Editors preserve the
   // mode.
   await place(`${MANIFESTS}/${name}`, manifest, 0o644, earlier);
   await rm(node.stopMark, { force: true });
+}
+
+async function generatedDigests(record: string, earlier: string | undefined): Promise<string[]> {
+  const recorded = ((await readFile(record, 'utf8').catch(ifMissing)) ?? '').split('\n');
+  return earlier === undefined ? recorded : [...recorded, digestOf(earlier)];
+}
+
+/** Earlier versions of kubelab kept a full copy of the manifest that they had written. */
+function earlierManifest(lab: DriverLab, member: MemberPlan): Promise<string | undefined> {
+  return readFile(join(lab.folder.config(member.name), 'manifest.json'), 'utf8').catch(ifMissing);
+}
+
+/** Returns the path on its node of the member's static pod manifest, if the user has edited it. */
+export async function editedManifest(lab: DriverLab, member: MemberPlan): Promise<string | undefined> {
+  if (member.host === undefined) return undefined;
+
+  const node = new NodeConfig(lab, member, undefined);
+  const file = `${MANIFESTS}/${manifestFile(lab.plan, member)}`;
+  const found = await node.read(file);
+  const known = await generatedDigests(node.recordOf(file), await earlierManifest(lab, member));
+  return found === undefined || known.includes(digestOf(found)) ? undefined : `/etc/kubernetes/${file}`;
 }
 
 export function digestOf(text: string): string {
