@@ -59,7 +59,9 @@ export function otherFiles(
 
 /** Returns the nodes that store a volume's data. For a `hostPath` volume without node affinity, these are the nodes where its pods run. */
 function placesOf(volume: PersistentVolume, nodes: readonly Node[], pods: readonly Pod[]): string[] {
-  const { nodeAffinity, hostPath, claimRef } = volume.spec ?? {};
+  const { nodeAffinity, hostPath, claimRef, csi } = volume.spec ?? {};
+  // The affinity of a shared volume only limits where it is used.
+  if (csi?.driver === 'shared.storage.kubelab.dev') return [];
   const terms = nodeAffinity?.required?.nodeSelectorTerms;
   if (terms !== undefined)
     return nodes

@@ -400,6 +400,25 @@ test('an Immediate class waits for a node in its allowed topologies', async (t) 
   assert.equal(client.objects(PersistentVolume).length, 1);
 });
 
+test('a shared volume can only be used in the allowed topologies of its class', async (t) => {
+  const { client, quiet, stop } = await start((fake) => {
+    const allowedTopologies = [{ matchLabelExpressions: [{ key: 'disk', values: ['ssd'] }] }];
+    fake.seed(StorageClass, {
+      metadata: { name: 'ssd' },
+      provisioner: 'shared.storage.kubelab.dev',
+      allowedTopologies,
+    });
+    fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'ssd' }));
+  });
+  t.after(stop);
+  assert.equal(client.objects(PersistentVolume).length, 0);
+  client.mutate(Node, 'node-1', ({ metadata }) => (metadata.labels = { disk: 'ssd' }));
+  await quiet();
+  assert.deepEqual(client.objects(PersistentVolume)[0]?.spec.nodeAffinity?.required?.nodeSelectorTerms, [
+    { matchExpressions: [{ key: 'disk', operator: 'In', values: ['ssd'] }] },
+  ]);
+});
+
 test('a released volume is left to its provisioner, and fails with an event if it has none', async (t) => {
   const harness = await start((client) => {
     const spec = {

@@ -110,17 +110,31 @@ export function classesFor(provisioner: string | undefined): readonly NewObject<
   return [{ metadata, provisioner, reclaimPolicy: 'Delete', volumeBindingMode: 'Immediate' }];
 }
 
-/** Builds the PersistentVolume for a claim. Returns undefined if the volume is node-local and no node has been selected yet. */
+/** Builds the PersistentVolume for a claim. Returns undefined if the volume is limited to some nodes, and there is no `node`. */
 export function volumeFor(
   claim: CachedClaim,
   storageClass: CachedClass,
   node: Cached<Node> | undefined,
 ): NewObject<PersistentVolume> | undefined {
-  const { provisioner: driver, reclaimPolicy = 'Delete', mountOptions } = storageClass;
-  if (driver === NODE_DRIVER && node === undefined) return undefined;
+  const {
+    provisioner: driver,
+    reclaimPolicy = 'Delete',
+    mountOptions,
+    allowedTopologies = [],
+  } = storageClass;
+  const isLimited = driver === NODE_DRIVER || allowedTopologies.length > 0;
+  if (isLimited && node === undefined) return undefined;
   const name = `pvc-${claim.metadata.uid}`;
   const values = [node?.metadata.labels?.[HOSTNAME] ?? node?.metadata.name ?? ''];
-  const nodeSelectorTerms = [{ matchExpressions: [{ key: HOSTNAME, operator: 'In', values }] }];
+  const terms =
+    driver === NODE_DRIVER ? [{ matchLabelExpressions: [{ key: HOSTNAME, values }] }] : allowedTopologies;
+  const nodeSelectorTerms = terms.map(({ matchLabelExpressions = [] }) => ({
+    matchExpressions: matchLabelExpressions.map((one) => ({
+      key: one.key,
+      operator: 'In',
+      values: [...one.values],
+    })),
+  }));
   // The path is for users who look for the volume's files. The kubelet only uses the handle.
   const path = `${LAB_VOLUMES_DIR}/${driver === NODE_DRIVER ? 'node' : 'shared'}/${name}`;
   return {
@@ -137,7 +151,7 @@ export function volumeFor(
         : { volumeAttributesClassName: claim.spec.volumeAttributesClassName }),
       claimRef: claimRefOf(claim),
       csi: { driver, volumeHandle: name, volumeAttributes: { path } },
-      ...(driver === NODE_DRIVER ? { nodeAffinity: { required: { nodeSelectorTerms } } } : {}),
+      ...(isLimited ? { nodeAffinity: { required: { nodeSelectorTerms } } } : {}),
     },
   };
 }

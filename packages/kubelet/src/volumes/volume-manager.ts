@@ -308,7 +308,7 @@ export class VolumeManager {
         mounts.push({ hostPath: '', image, containerPath, readOnly: true, propagation: 'private' });
         continue;
       }
-      const { hasApiFiles, hostPathType: type } = prepared?.get(mount.name) ?? {};
+      const { hasApiFiles, hostPathType: type, isReadOnly } = prepared?.get(mount.name) ?? {};
       if (hasApiFiles === true) withApiFiles.add(base);
       // HOSTPATH-1: a host path may have been deleted or replaced since the volume was prepared.
       const root = type === undefined ? base : await setUpHostPath({ path: base, type }, this.#options.guard);
@@ -320,7 +320,7 @@ export class VolumeManager {
       mounts.push({
         hostPath,
         containerPath,
-        readOnly: mount.readOnly === true || isAlwaysReadOnly(pod, mount.name),
+        readOnly: mount.readOnly === true || isReadOnly === true || isAlwaysReadOnly(pod, mount.name),
         recursiveReadOnly: recursionOf(mount.recursiveReadOnly),
         // With `rslave`, unmounts on the node propagate into the container. Otherwise the container would keep the
         // runtime's own mounts busy.
