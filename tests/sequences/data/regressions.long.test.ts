@@ -1,4 +1,4 @@
-/** Short forms of generated sequences that once failed. Each of them fails with version 0.7.0. */
+/** Short forms of generated sequences that once failed. */
 import { suite, test } from 'node:test';
 import { verify } from '../verify.ts';
 import { DATA } from './kind.ts';
@@ -60,6 +60,13 @@ const CASES: Record<string, Step[]> = {
     { do: 'up', nodes: 1 },
     { do: 'save', name: 'one', fault: { is: 'power cut' } },
     { do: 'reset', name: 'one' },
+  ],
+  '`down` leaves nothing of a restore that a power cut followed': [
+    { do: 'up', nodes: 1 },
+    { do: 'backup', name: 'one' },
+    { do: 'down' },
+    { do: 'restore', name: 'one', fault: { is: 'power cut' } },
+    { do: 'down' },
   ],
   'a disk that a pod has filled can be freed': [
     ...START,

@@ -8,6 +8,7 @@ import { probeDocker, removeImages, removeObjects } from '@kubelab/lab/docker';
 import { otherClaims, withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
 import { requireManagedMembers } from '@kubelab/lab/plan';
 import { stopProxy, stopPublisher } from '@kubelab/lab/processes';
+import { removeScratch } from '../backup/scratch.ts';
 import { endFinisher } from '../cluster/finisher.ts';
 import { nameFlag } from '../core/text.ts';
 import { removeFromKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
@@ -60,6 +61,7 @@ async function remove(lab: OpenLab, options: DownOptions, { warn }: Reporter): P
   await removeContexts(lab).catch((error: unknown) =>
     warn(`Could not remove the lab's context from your kubeconfig: ${errorMessage(error)}`),
   );
+  await removeScratch(lab.folder);
   const otherFiles = await lab.folder.remove();
   await withdrawClaim(lab.folder.path);
   return { found: 'lab', claims: claims ?? [], otherFiles };
@@ -101,6 +103,7 @@ async function removeContexts({ folder, plan }: OpenLab): Promise<void> {
 
 /** Removes the containers, networks and volumes of a lab whose folder no longer exists. */
 async function removeLeftovers(folder: LabFolder, images: boolean): Promise<Removal> {
+  await removeScratch(folder);
   await removeUnfinished(folder);
   if ((await probeDocker()).ok) {
     const count = await removeObjects(folder);
