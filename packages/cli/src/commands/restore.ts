@@ -1,6 +1,7 @@
 import { mkdir, mkdtempDisposable, readdir, rename, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expecting, harmless, ifMissing, UsageError } from '@kubelab/component-base';
+import { syncFileSystem } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { driverOf, LabFolder, type OpenLab, openLab } from '@kubelab/lab';
@@ -114,6 +115,8 @@ async function makeLab(
     if (describeLab(plan).keepsDataInVolumes) await fillVolumes(lab, scratch);
     else await restoreStore(lab, join(scratch, SNAPSHOT), (member) => folder.data(member));
     await restoreData(lab, copy, join(scratch, DATA));
+    // After a power failure, the lab must be complete or still marked as being restored.
+    await syncFileSystem(folder.path);
     await folder.write(state);
     return lab;
   } catch (error) {
