@@ -285,7 +285,8 @@ export const kubeletFlags = {
     default: 'registry',
     description:
       "when an image on the host replaces the node's copy. registry: only if the pull policy is Always. " +
-      'shared: whenever a container starts. fallback: like registry, but the node keeps an image that you built on it or loaded',
+      'shared: whenever a container starts. fallback: like registry, but the node keeps an image that you built on it or loaded. ' +
+      'pulled: like registry, but an image that was built on the host has to be loaded',
   },
   'images-dir': {
     type: 'string',
