@@ -52,8 +52,9 @@ function merge(sightings: readonly Sighting[]): ScanFinding[] {
     affected.delete(keyOf(best.subject));
     return { subject: best.subject, explanation: sanitized(best.found), affected: [...affected.values()] };
   });
-  const isShared = ({ subject, affected }: ScanFinding) => {
-    if (affected.some(({ kind }) => kind === 'Lease')) return 3;
+  const isShared = ({ subject, affected, explanation }: ScanFinding) => {
+    // What blocks the Leases comes first. If that is not known, the error of a failing watch says more.
+    if (explanation.cause !== 'lease' && affected.some(({ kind }) => kind === 'Lease')) return 3;
     return subject.kind === 'Component'
       ? 2
       : Number(subject.kind === 'Node' || subject.namespace === 'kube-system');

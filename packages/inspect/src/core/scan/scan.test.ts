@@ -16,7 +16,7 @@ import {
 } from '../../testing/fake-cluster.ts';
 import { diagnose } from '../why/explain.ts';
 import { gather } from '../why/gather.ts';
-import { BUDGETS, DAEMON_SETS, DEPLOYMENTS, EVENTS, NODES, PODS } from '../why/kinds.ts';
+import { BUDGETS, DAEMON_SETS, DEPLOYMENTS, EVENTS, LEASES, NODES, PODS } from '../why/kinds.ts';
 import { renderScan } from './report.ts';
 import { scan } from './scan.ts';
 
@@ -288,4 +288,27 @@ test('renders a scan from version 0.4, which has no warnings', async () => {
   const { read, readText } = cluster([]);
   const { warnings: _, ...found } = await scan(read, 'n', NOW, readText);
   assert.ok(renderScan(found).startsWith(found.summary));
+});
+
+test('a failing watch comes before the Leases that have stopped', async () => {
+  const spec = { renewTime: ago(60), leaseDurationSeconds: 15 };
+  const leases = ['kube-controller-manager', 'kube-scheduler'].map((name) =>
+    make(LEASES, name, { spec }, { namespace: 'kube-system' }),
+  );
+  const failing = [
+    {
+      member: 'scheduler-1',
+      component: 'scheduler',
+      resources: ['pods'],
+      since: ago(60),
+      error: 'Unauthorized',
+    },
+  ];
+
+  const { read, readText } = cluster(leases);
+  const { problems } = await scan(read, 'n', NOW, readText, Promise.resolve({ failing, unread: [] }));
+  assert.deepEqual(
+    problems.map(({ explanation }) => explanation.cause),
+    ['watch', 'lease'],
+  );
 });
