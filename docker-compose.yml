@@ -2,6 +2,7 @@
 # Written by scripts/generate-compose.ts from the same plan and the same commands as the docker driver.
 # If port 6443 is in use: KUBELAB_PORT=16443 docker compose up
 # docker push localhost:5001/web:1 makes an image available to all nodes; KUBELAB_REGISTRY_PORT changes the port.
+# Before the first push: docker login localhost:5001 -u kubelab --password-stdin <lab/images/registry-password
 # On Linux, node ports respond on localhost. For Docker Desktop, see docs/networking.md.
 # If Docker rejects a capability such as CAP_SYSLOG: KUBELAB_CAP_SYSLOG=CHOWN docker compose up (docs/reference/nodes.md).
 # After updating the source: docker compose up --build. Behind a proxy, or without a registry: docs/image.md.
