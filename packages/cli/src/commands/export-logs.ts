@@ -5,7 +5,8 @@ import { exportLogs } from '../operations/export-logs.ts';
 const command = defineCommand({
   usage: 'export-logs <folder>',
   summary:
-    "Writes the logs of all members and pods, the lab's state, and its nodes, pods and events into a folder, for example for a bug report.",
+    "Writes the logs of all members and pods, the lab's state, and its nodes, pods and events into a folder, " +
+    'for example for a bug report. Secrets are redacted as in a recording.',
   flags: {},
   words: [1, 1],
   async run({ flags, words: [folder = ''] }) {
