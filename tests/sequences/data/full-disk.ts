@@ -37,8 +37,10 @@ export async function onFullDisk(
   if (isByPod) await useUpLog(session);
 
   const advice = await adviceOf(session, isByPod ? new RegExp(FILLER) : /disk/);
-  for (const [name, { state, crashes }] of await membersOf(session, setup))
-    if (state !== 'running' || crashes !== before.get(name)?.crashes)
+  const after = await membersOf(session, setup);
+  // The supervisor still lists a removed node, as down.
+  for (const [name, { state, crashes }] of before)
+    if (after.get(name)?.state !== state || after.get(name)?.crashes !== crashes)
       throw new Failure('crash', `${name} has crashed on the full disk`);
 
   const result = await command();
