@@ -9,7 +9,7 @@ import { syncFolder } from '@kubelab/component-base/durable-files';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import type { LabFolder } from '@kubelab/lab';
 
-const scratchPrefix = ({ path, name }: LabFolder) => join(dirname(path), `.restore-${name}.`);
+export const scratchPrefix = ({ path, name }: LabFolder) => join(dirname(path), `.restore-${name}.`);
 
 /** Removes what an interrupted restore of this lab has left behind, which includes keys and volume data. */
 export async function removeScratch(folder: LabFolder): Promise<void> {

@@ -1,9 +1,8 @@
-import { mkdir, mkdtempDisposable, readdir, rename, rmdir } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, rename, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { expecting, harmless, ifMissing, UsageError } from '@kubelab/component-base';
+import { expecting, harmless, UsageError } from '@kubelab/component-base';
 import { syncFileSystem } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
-import { removeTree } from '@kubelab/component-base/remove-tree';
 import { driverOf, LabFolder, type OpenLab, openLab } from '@kubelab/lab';
 import { claimPlan, takeCreationLock, withdrawClaim } from '@kubelab/lab/folder';
 import {
@@ -19,6 +18,7 @@ import { type DataCopy, SaveFolder } from '@kubelab/lab/saves';
 import { withArchiveFile } from '../archive-file.ts';
 import { DATA, readHeader, SNAPSHOT, unpackBackup, VOLUMES, volumeFolders } from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
+import { removeScratch, scratchPrefix } from '../backup/scratch.ts';
 import { readDataIndex, restoreData } from '../backup/volume-data.ts';
 import { COMMON, defineCommand } from '../command.ts';
 import { requireFeatures } from '../core/restrictions.ts';
@@ -48,10 +48,7 @@ async function restoreLab(file: string, name: string): Promise<void> {
   const report = terminalReporter();
   const folder = new LabFolder(name === COMMON.name.default ? header.plan.name : name);
   await using _lock = await takeCreationLock(folder, tell);
-  const [home, prefix] = [dirname(folder.path), `.restore-${folder.name}.`];
-  // Remove what an interrupted restore of this lab has left behind.
-  for (const entry of (await readdir(home).catch(ifMissing)) ?? [])
-    if (entry.startsWith(prefix)) await removeTree(join(home, entry));
+  await removeScratch(folder);
   const earlier = await folder.readCopy();
   if (earlier?.isRestoring === true) await discard(folder);
   await requireVacant(folder);
@@ -61,9 +58,8 @@ async function restoreLab(file: string, name: string): Promise<void> {
   if (header.plan.runtime === 'crio') await requireCrio(header.plan.driver);
   if (gaps.length > 0) report.warn(`warning: ${gapsNotice(gaps)}`);
   await requireProxyMode(header.plan, { mayInstall: false, report });
-  await mkdir(home, { recursive: true });
-  // Unpack on the same file system, so that folders can be renamed into place. The leading dot avoids a clash with a lab's name.
-  await using scratch = await mkdtempDisposable(join(home, prefix));
+  await mkdir(dirname(folder.path), { recursive: true });
+  await using scratch = await mkdtempDisposable(scratchPrefix(folder));
   await unpackBackup(file, scratch.path);
   const copy = header.version === 1 ? { volumes: {} } : await readDataIndex(join(scratch.path, DATA), file);
   const lab = await makeLab(folder, withGaps(header.plan, gaps), scratch.path, copy);
