@@ -24,10 +24,10 @@ import {
 } from '@kubelab/lab/plan';
 import { findProgram, isProgram } from '@kubelab/lab/processes';
 import { clientOfStore } from '../cluster/clients.ts';
+import { checkGateEffects } from '../core/gate-effects.ts';
 import { flagProblem, splitKubeletArg } from '../core/kubelet-args.ts';
 import { collectNotices, requireSupported } from '../core/notices.ts';
 import { unchangeable } from '../core/up-errors.ts';
-import { checkGateEffects } from '../kind/core/switches.ts';
 import { requireCompatible } from './compatibility.ts';
 import type { UpFlags } from './flags.ts';
 import { checkVersions, type ProgramVersion } from './upstream-versions.ts';

@@ -1,23 +1,11 @@
 /** Checks that feature gates and API versions take effect. A file for kind may target another Kubernetes version. Pure. */
 import { everyResource } from '@kubelab/api/server';
 import { UsageError } from '@kubelab/component-base';
-import { changesNothing, featureGatesFlag, gatesWithoutEffect } from '@kubelab/component-base/feature-gates';
+import { changesNothing, featureGatesFlag } from '@kubelab/component-base/feature-gates';
+import { checkGateEffects } from '../../core/gate-effects.ts';
 import type { Tell } from '../../core/notices.ts';
 
 const GATES = featureGatesFlag['feature-gates'];
-
-/** Matches the gates that only affect performance, Windows, or how the kubelet copes with a rootless engine. */
-const IRRELEVANT_GATE =
-  /^(KubeletInUserNamespace|Win|APIResponseCompression|APIServingWithRoutine|ConcurrentWatch|SchedulerAsync|StorageNamespaceIndex)/;
-
-/** Rejects each gate that is changed by name, and that would matter if kubelab's components followed it. */
-export function checkGateEffects(gates: readonly string[], tell: Tell): void {
-  const named = gates.filter((gate) => !/^All(Alpha|Beta)\b/.test(gate));
-  for (const name of gatesWithoutEffect(named))
-    if (!IRRELEVANT_GATE.test(name) && !changesNothing(`${name}=true`))
-      tell.reject(`changing the feature gate ${name}`, "it has no effect in kubelab's components");
-  for (const warning of GATES.warnings(gates)) tell(warning);
-}
 
 /**
  * Returns the feature gates that can be set, and rejects the rest. Set `isOfComponent` for the gates of a
