@@ -89,7 +89,12 @@ suite('untrusted archives', () => {
   }, async () => {
     const file = { name: `${CLAIM}/a`, pax: { 'SCHILY.xattr.user.colour': 'green' } };
     const scratch = await restore(await tarOf([{ name: 'store.db' }, file]));
-    await writeBackup(path, { header: {} as BackupHeader, scratch, labFolder: scratch, folders: [CLAIM] });
+    await writeBackup(path, {
+      header: { plan: {} } as BackupHeader,
+      scratch,
+      labFolder: scratch,
+      folders: [CLAIM],
+    });
     assert.ok(gunzipSync(await readFile(path)).includes('user.colour=green'));
   });
 

@@ -7,13 +7,13 @@ import { dirname, join, relative } from 'node:path';
 import { finished } from 'node:stream/promises';
 import type { Pod } from '@kubelab/api';
 import { errorMessage, UsageError } from '@kubelab/component-base';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
 import type { MemberPlan } from '@kubelab/lab/plan';
 import { MEMBERS_SCHEDULER } from '@kubelab/supervisor/core/member-pods';
 import { labCleaner } from '../record/lab-cleaner.ts';
 import { gatherView } from '../status/gather.ts';
-import { warn } from '../terminal.ts';
 import { writeUserFile } from '../write-user-file.ts';
 
 /** The API resources to save, by file name. */
@@ -33,7 +33,12 @@ export async function exportLogs(lab: OpenLab, folder: string): Promise<string[]
 
   await using raw = await mkdtempDisposable(join(tmpdir(), 'kubelab-logs-'));
   const problems = await collect(lab, raw.path);
-  const cleaner = await labCleaner(lab, warn);
+  let knowsSecrets = true;
+  const cleaner = await labCleaner(lab, () => (knowsSecrets = false));
+  if (!knowsSecrets) {
+    for (const name of ['pods', 'pods.json']) await removeTree(join(raw.path, name));
+    problems.push('pods and their logs: some Secrets could not be read, so their values cannot be redacted');
+  }
 
   for (const entry of await readdir(raw.path, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue;

@@ -174,9 +174,12 @@ async function startCluster(
 
   await flushLab(lab);
   if (plan.publishServices !== undefined)
-    await applyPublishing(lab).catch((error: unknown) =>
-      report.warn(`warning: could not publish Services on localhost: ${errorMessage(error)}`),
-    );
+    await applyPublishing(lab).catch((error: unknown) => {
+      throw new Error(
+        `the lab is running, but its Services are not published on localhost: ${errorMessage(error)}`,
+        { cause: error },
+      );
+    });
   return outcome.withoutPlugin;
 }
 
