@@ -177,7 +177,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
     });
     // Simulate the folder that is left behind when a process is killed in the middle of a push.
     await typed('lab shell images-1 -- mkdir -p /var/lib/kubelab/left/over', /^$/);
-    await typed('! lab down', /including the save demo\.[^]*Delete the lab\? \[y\/N\][^]*canceled/, 'n\n');
+    await typed('! lab down', /the save demo\.[^]*Delete the lab\? \[y\/N\][^]*canceled/, 'n\n');
     await typed('lab down', /removed/, 'y\n');
     assert.ok(!existsSync(labFolder()));
   },
