@@ -194,6 +194,12 @@ function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Expl
   const { object: service, slices = [], pods = [] } = facts;
   const without = `${title(facts)} has no ${service.spec?.publishNotReadyAddresses === true ? 'ready pods' : 'endpoints'}`;
   const { labelSelector } = selecting({ matchLabels: service.spec?.selector ?? {} });
+  const isClusterDns = service.metadata.namespace === 'kube-system' && service.metadata.name === 'kube-dns';
+  if (labelSelector === undefined && isClusterDns) {
+    const answer = `${without} because no Ready node runs a DNS server. Hollow nodes never do.`;
+    const next = 'In a lab that runs containers, check the nodes with `kubectl get nodes`.';
+    return { ...because('endpoints', answer, [`EndpointSlices: ${slices.length}`], next), weight: 'note' };
+  }
   if (labelSelector === undefined) {
     const next =
       "Add a selector, or create an EndpointSlice with the Service's port names and the label `kubernetes.io/service-name`.";
