@@ -95,19 +95,22 @@ async function predictIngresses(question: RouteQuestion, classes: IngressClass[]
 }
 
 async function readReferenced({ read }: RouteQuestion, ingresses: readonly Ingress[]): Promise<Referenced> {
-  const readAll = async <T>(resource: string, field: 'secret' | 'configMap') => {
+  const readAll = async <T>(
+    resource: string,
+    field: 'secret' | 'configMap',
+  ): Promise<Map<string, T | undefined>> => {
     const found = new Map<string, T | undefined>();
     for (const key of new Set(ingresses.flatMap((each) => referencesOf(each)[field] ?? []))) {
       const [namespace = '', name] = key.split('/').map(encodeURIComponent);
       if (namespace && name)
         found.set(key, await read<T>(`/api/v1/namespaces/${namespace}/${resource}/${name}`));
     }
-    return (key: string) => found.get(key);
+    return found;
   };
-  return {
-    secret: await readAll<Secret>('secrets', 'secret'),
-    configMap: await readAll<ConfigMap>('configmaps', 'configMap'),
-  };
+
+  const secrets = await readAll<Secret>('secrets', 'secret');
+  const configMaps = await readAll<ConfigMap>('configmaps', 'configMap');
+  return { secret: (key) => secrets.get(key), configMap: (key) => configMaps.get(key) };
 }
 
 function rulesIn(ingress: Ingress) {

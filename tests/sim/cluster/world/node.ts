@@ -67,7 +67,7 @@ export class SimNode {
     );
     const facts = nodeFacts(flags, machine, runtime);
     const podCidr = this.#podCidr;
-    const agent = await createKubelet({ ...context, facts, client, runtime, imageSources: [], podCidr });
+    const agent = createKubelet({ ...context, facts, client, runtime, imageSources: [], podCidr });
     context.beforeStop(() => agent.shutDown(shutdownPeriods(flags, true)));
     agent.run(signal).catch((err: unknown) => signal.aborted || context.fatal('kubelet failed', err));
   }

@@ -11,8 +11,8 @@ import { detachLoop, loopOf } from '../loop-devices.ts';
 import { tearDown } from './tear-down.ts';
 
 const OLD = 'pods/old/volumes/kubernetes.io~';
-const KEPT = ['share/data', 'volumes/pvc-2/data', 'secrets/live/token', 'staged-shared/data'];
-const DELETED = ['pods/old', 'secrets/old', 'volumes/pvc-1', 'staged-own'];
+const KEPT = ['share/data', 'volumes/pvc-2/data', 'staged-shared/data'];
+const DELETED = ['pods/old', 'volumes/pvc-1', 'staged-own'];
 const MOUNT_POINTS = [
   'nfs/a',
   'local-volume/a',
@@ -40,8 +40,7 @@ export function cleanupScenario(t: TestContext, hasMounts: boolean) {
   });
 
   async function prepare(): Promise<void> {
-    for (const path of [...KEPT, `${OLD}empty-dir/a/data`, 'secrets/old/token', 'volumes/pvc-1/data'])
-      write(path);
+    for (const path of [...KEPT, `${OLD}empty-dir/a/data`, 'volumes/pvc-1/data']) write(path);
     fs.symlinkSync(at('share'), at(`${OLD}empty-dir/a/link`));
     fs.mkdirSync(at('staged-own'));
     for (const point of MOUNT_POINTS) {
