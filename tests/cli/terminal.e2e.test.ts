@@ -135,6 +135,11 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
       /node-1/,
     ),
   trace: () => typed(`lab trace namespace/${DEMO_NAMESPACE}`, /creates namespace/),
+  evict: () =>
+    typed(
+      `lab evict -n ${DEMO_NAMESPACE} $(lab kubectl get pods -n ${DEMO_NAMESPACE} -o jsonpath={.items[0].metadata.name})`,
+      /^pod .* evicted/m,
+    ),
   pause: () => typed('lab pause scheduler-1', /paused/),
   resume: () => typed('lab resume scheduler-1', /resumed/),
   kill: () => typed('lab kill scheduler-1', /killed/),
