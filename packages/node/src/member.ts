@@ -73,7 +73,9 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     const snapshotter = isContainerd ? await chooseSnapshotter(flags['data-dir']) : undefined;
     const settings = await readEngineSettings(flags['config-dir']);
     const networks = [flags['cluster-cidr'], flags['service-cluster-ip-range']];
-    const engine = { ...settings, env: engineEnvironment(settings, env, networks) };
+    // The runtime writes a file to this folder for each exec. It would use /tmp, which fails on a full disk.
+    const inMemory = { XDG_RUNTIME_DIR: '/run' };
+    const engine = { ...settings, env: { ...inMemory, ...engineEnvironment(settings, env, networks) } };
     // The user's own flags come later, and take precedence.
     const ofPreset = settings.hostImages === undefined ? [] : [`host-images=${settings.hostImages}`];
     const kubeletFlags = { ...flags, 'kubelet-arg': [...ofPreset, ...flags['kubelet-arg']] };
