@@ -143,6 +143,17 @@ suite("a lab's data", { skip: process.platform !== 'linux' && 'needs Linux' }, (
     assert.deepEqual((await node.reset(save)).changed, []);
   });
 
+  test('files that a pod wrote through an outer volume are not kept for an inner one', async (t) => {
+    const node = await fakeNode(t);
+    const save = await node.save();
+
+    node.record('/mnt');
+    node.write({ '/mnt/disks/one/a': 'later' });
+    node.record('/mnt/disks/one', { before: ['a'] });
+    assert.deepEqual(await node.reset(save), { changed: ['/mnt'], left: [] });
+    assert.deepEqual(node.files(), {});
+  });
+
   test('a save of an earlier version leaves all folders, and names them', async (t) => {
     const node = await fakeNode(t);
     const files = { '/data/a': 'kept', [`${MANIFESTS}/web.yaml`]: 'kept' };

@@ -107,11 +107,21 @@ export class DataRestore implements AsyncDisposable {
       throw new Error(`${folder.name} ${why}, so its saved files cannot be restored there`);
     });
 
-    const later = [...data.records, ...(data.hasManifests ? [{ path: MANIFESTS, before: [] }] : [])].filter(
+    const unsaved = [...data.records, ...(data.hasManifests ? [{ path: MANIFESTS, before: [] }] : [])].filter(
       ({ path }) =>
         isDataPath(path) &&
         !isOfHost(node.layout, path) &&
         !savedPaths.some((outer) => covers(node.layout, outer, path)),
+    );
+    // A folder inside another volume may have been filled through that volume before a pod mounted it directly.
+    const later = unsaved.filter(
+      ({ path }) =>
+        !unsaved.some(
+          (outer) =>
+            outer.path !== path &&
+            covers(node.layout, outer.path, path) &&
+            !outer.before.some((name) => isAtOrBelow(path, join(outer.path, name))),
+        ),
     );
     const toEmpty = await atEach(later, async ({ path, before }): Promise<ChangedFolder[]> => {
       // Entries that are older than the first pod are the user's or the node's, unless they belong to other volumes.
