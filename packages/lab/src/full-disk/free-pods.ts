@@ -41,11 +41,12 @@ export async function freePods(node: NodeFiles, uids: readonly string[]): Promis
 
 /** Lists the pods that have run on the node. Static pods are left out, because they cannot be deleted. */
 export async function podsOn(node: NodeFiles): Promise<PodOnNode[]> {
-  const names = await node.run('[ ! -d "$data/log/pods" ] || ls "$data/log/pods"');
-  return names
-    .split('\n')
-    .flatMap((name) => podOfLogs(name) ?? [])
-    .filter(isDeletable);
+  // With the Docker runtime, most pods have no log folder, so their containers' labels give the same names.
+  const format = ['namespace', 'name', 'uid'].map((key) => `{{.Label "io.kubernetes.pod.${key}"}}`).join('_');
+  const script = `[ ! -d "$data/log/pods" ] || ls "$data/log/pods" || exit
+[ "$runtime" != docker ] || docker -H unix:///run/docker.sock ps --all --format "$1"`;
+  const names = new Set((await node.run(script, format)).split('\n'));
+  return [...names].flatMap((name) => podOfLogs(name) ?? []).filter(isDeletable);
 }
 
 /** The UID of a static pod is a hash, and that of a node's own process is the node's name. */
