@@ -97,18 +97,18 @@ suite("a lab's data", { skip: process.platform !== 'linux' && 'needs Linux' }, (
   });
 
   test("DATA-1 neither the node's state, nor the host's mounts, nor other file systems are read or changed", async (t) => {
-    const node = await fakeNode(t, { mounts: ['/opt/app/h[o]st/', '/work'], points: ['/opt/nfs'] });
+    const node = await fakeNode(t, { mounts: ['/opt/app/h[o]st/', '/shop'], points: ['/opt/nfs'] });
     const others = [
       '/etc/passwd',
       '/opt/cni/bin/a',
       '/opt/app/h[o]st/a',
       '/opt/nfs/a',
-      '/work/db/a',
+      '/shop/db/a',
       `${MANIFESTS}/etcd.yaml`,
     ];
     const all = (text: string) => Object.fromEntries(others.map((path) => [path, text]));
     node.write({ ...all('first'), '/opt/app/a': 'saved', [`${MANIFESTS}/web.yaml`]: 'saved' });
-    for (const path of ['/opt', '/work/db']) node.record(path);
+    for (const path of ['/opt', '/shop/db']) node.record(path);
     const save = await node.save(
       ['/', '/etc', '/etc/passwd'].map((path) => object('Pod', { ...podSpec(path), nodeName: 'node-1' })),
     );
