@@ -1,11 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { type ComponentOptions, listen, UsageError } from '@kubelab/component-base';
 import { metricsPortFlags, serveMetricsPort } from '@kubelab/component-base/metrics-port';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { CONNECTING } from '@kubelab/component-base/watch-health';
 import { makeKey, visitSecret } from '@kubelab/ui-common/access-key';
+import { COMPOSE_KUBELAB } from '@kubelab/ui-common/commands';
 import { Api } from './server/api.ts';
 import { Control } from './server/control.ts';
 import { OwnWatches } from './server/own-watches.ts';
@@ -72,6 +74,8 @@ export const dashboard: ComponentOptions<typeof flags> = {
     const build = new PageBuild();
     const server = createDashboardServer({
       lab: flags.lab,
+      // Only Compose needs the address in the log.
+      launcher: flags['print-url'] === undefined ? hostLauncher() : COMPOSE_KUBELAB,
       secret: visitSecret(key),
       usedKeys: await UsedKeys.open(flags['data-dir'], clock, log),
       api: new Api({
@@ -116,3 +120,8 @@ export const dashboard: ComponentOptions<typeof flags> = {
     }
   },
 };
+
+/** Only the installed package has this file, and only it puts kubelab on the PATH. */
+function hostLauncher(): string {
+  return pathExists(resolve(import.meta.dirname, '../../../dist/kubelab.js')) ? 'kubelab' : './kubelab';
+}

@@ -7,12 +7,14 @@ import { createCipheriv, createDecipheriv } from 'node:crypto';
 export const VISIT_VALID_MS = 7 * 24 * 3_600_000;
 
 /** The longest token that a session may contain. */
-export const TOKEN_LENGTH_MAX = 2400;
+export const TOKEN_LENGTH_MAX = 32_768;
 
 export interface Visitor {
   readonly untilMs: number;
   /** The token that the user entered. Without one, the dashboard's own identity is used. */
   readonly token?: string | undefined;
+  /** The name of the token's user. */
+  readonly user?: string | undefined;
 }
 
 const IV_BYTES = 12;

@@ -1,7 +1,7 @@
 import { readAtMost } from '@kubelab/component-base';
 import type { Api } from './api.ts';
 
-const REVIEW_BYTES_MAX = 8192;
+const REVIEW_BYTES_MAX = 1024 * 1024;
 
 const EVERYTHING = { group: '*', resource: '*' } as const;
 /** The permission that is needed to see the lab's components, which the API represents as pods in kube-system. */
@@ -45,20 +45,46 @@ async function review(
   token: string,
   resourceAttributes: object,
 ): Promise<'allowed' | 'denied' | 'unknown-token'> {
-  const question = {
-    apiVersion: 'authorization.k8s.io/v1',
-    kind: 'SelfSubjectAccessReview',
-    spec: { resourceAttributes },
-  };
+  const found = await ask<{ allowed?: boolean }>(
+    api,
+    token,
+    'authorization.k8s.io/v1',
+    'SelfSubjectAccessReview',
+    {
+      resourceAttributes,
+    },
+  );
+  if (found === undefined) return 'unknown-token';
+  return found.allowed === true ? 'allowed' : 'denied';
+}
+
+/** Returns the name of the token's user, as `kubectl auth whoami` does, or undefined if the token is rejected. */
+export async function userOf(api: Api, token: string): Promise<string | undefined> {
+  // Other characters cannot be sent in a header.
+  if (!/^[!-~]+$/.test(token)) return undefined;
+  type Found = { userInfo?: { username?: string } };
+  return (await ask<Found>(api, token, 'authentication.k8s.io/v1', 'SelfSubjectReview'))?.userInfo?.username;
+}
+
+/** Creates a review as the token's user. Returns its status, or undefined if the token is rejected. */
+async function ask<T>(
+  api: Api,
+  token: string,
+  apiVersion: string,
+  kind: string,
+  spec?: object,
+): Promise<T | undefined> {
   const found = await api.send({
     method: 'POST',
-    path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
+    path: `/apis/${apiVersion}/${kind.toLowerCase()}s`,
     headers: { 'content-type': 'application/json', accept: 'application/json' },
-    body: Buffer.from(JSON.stringify(question)),
+    body: Buffer.from(JSON.stringify({ apiVersion, kind, spec })),
     token,
   });
   const body = (await readAtMost(found, REVIEW_BYTES_MAX))?.toString('utf8') ?? '{}';
-  if (found.statusCode === 401) return 'unknown-token';
-  const { status } = JSON.parse(body) as { status?: { allowed?: boolean } };
-  return status?.allowed === true ? 'allowed' : 'denied';
+  if (found.statusCode === 401) return undefined;
+
+  const { status, message = found.statusMessage } = JSON.parse(body) as { status: T; message?: string };
+  if (found.statusCode !== 201) throw new Error(`The API server could not check the token: ${message}`);
+  return status;
 }

@@ -58,6 +58,12 @@ const api = {
   send(question: ApiRequest) {
     asked.push(question);
     if (question.path.endsWith('/selfsubjectaccessreviews')) return Promise.resolve(reviewOf(question));
+    if (question.path.endsWith('/selfsubjectreviews')) {
+      const userInfo = { username: 'system:serviceaccount:shop:viewer' };
+      return Promise.resolve(
+        answerOf(question.token === 'not-a-token' ? 401 : 201, { status: { userInfo } }),
+      );
+    }
     return new Promise<IncomingMessage>((resolve) => {
       request({ port: portOf(upstream) }, resolve).end();
     });
@@ -67,6 +73,7 @@ const api = {
 const site = new Site({ state: () => Promise.resolve('building') } as unknown as PageBuild, () => 'nonce');
 const server = createDashboardServer({
   lab: 'lab',
+  launcher: './kubelab',
   secret,
   usedKeys: await UsedKeys.open(undefined, realClock, silentLogger),
   api,
@@ -134,9 +141,9 @@ suite('the dashboard server', () => {
     assert.equal(asked.length, 0);
   });
 
-  test('the page for an expired key says how to get a new one, also with only Compose', async () => {
+  test('the page for an expired key says how to get a new one', async () => {
     const response = await fetch(`${base}/?key=${makeKey(secret, realClock.now() - 2 * KEY_VALID_MS)}`);
-    assert.match(await response.text(), /has expired.*kubelab open.*docker compose restart dashboard-1/);
+    assert.match(await response.text(), /has expired.*kubelab open/);
   });
 
   test("DASH-3 API responses are sandboxed, and the browser's cookies are not forwarded to the API", async () => {
@@ -165,7 +172,22 @@ suite('the dashboard server', () => {
     const back = sessionIn(await give(''));
     await fetch(`${base}/k8s/api`, { headers: back });
     assert.equal(asked.at(-1)?.token, undefined);
-    assert.equal((await give('x'.repeat(5000))).status, 400);
+  });
+
+  test('signing in names the user and their namespace, and fails for a token that does not work', async () => {
+    const headers = await enter();
+    const give = (token: string) =>
+      fetch(`${base}/session`, { method: 'POST', headers, body: JSON.stringify({ token }) });
+
+    const long = sessionIn(await give('x'.repeat(10_000)));
+    assert.partialDeepStrictEqual(await (await fetch(`${base}/session`, { headers: long })).json(), {
+      user: 'system:serviceaccount:shop:viewer',
+      namespace: 'shop',
+    });
+    for (const token of ['not-a-token', 'two\nlines', 'x'.repeat(40_000)]) {
+      const response = await give(token);
+      assert.deepEqual([response.status, response.headers.get(SESSION_NAME)], [400, null]);
+    }
   });
 
   test('DASH-4 components and etcd keys are shown only if the token has permission to list them', async () => {

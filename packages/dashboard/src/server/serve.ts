@@ -10,21 +10,22 @@ import {
 } from '@kubelab/component-base/http';
 import { checkKey, type KeyVerdict } from '@kubelab/ui-common/access-key';
 import { CHANNEL_PROTOCOL, MESSAGE_BYTES_MAX, SESSION_NAME } from '@kubelab/ui-common/channel';
+import type { CommandTarget } from '@kubelab/ui-common/commands';
 import { type DemoOffer, demoUrl } from '@kubelab/ui-common/demo';
 import { demoObjects } from '@kubelab/ui-common/demo-manifests';
 import { TUTOR_KEY_HEADER, TUTOR_PATH } from '@kubelab/ui-common/lesson';
 import { refusal } from '../core/same-site.ts';
+import { newAddressCommand, type Session } from '../core/session.ts';
 import { openVisitor, sealVisitor, TOKEN_LENGTH_MAX, VISIT_VALID_MS, type Visitor } from '../core/visitor.ts';
 import type { Api } from './api.ts';
 import type { Control } from './control.ts';
-import { controlAccess } from './control-access.ts';
+import { controlAccess, userOf } from './control-access.ts';
 import { answer, API_PREFIX, forwardToApi } from './forward-to-api.ts';
 import type { Site } from './site.ts';
 import { TutorLink } from './tutor-link.ts';
 import type { UsedKeys } from './used-keys.ts';
 
-export interface ServeDeps {
-  readonly lab: string;
+export interface ServeDeps extends CommandTarget {
   readonly secret: Uint8Array;
   readonly usedKeys: UsedKeys;
   readonly api: Api;
@@ -36,8 +37,6 @@ export interface ServeDeps {
   readonly log: Logger;
   randomBytes(count: number): Uint8Array;
 }
-
-const LOGIN_BYTES_MAX = 8192;
 
 const KEY_PROBLEMS = {
   expired: 'The access key in this address has expired.',
@@ -112,24 +111,21 @@ export function createDashboardServer(deps: ServeDeps): Server {
       return site.plain(response, 200, '<p>Opening the lab.</p>', `${store}; ${OPEN_UI}`);
     }
 
-    const name = deps.lab === 'lab' ? '' : ` --name ${deps.lab}`;
-    // A Compose lab always has the default name, and its user may not have Node.js.
-    const withCompose =
-      deps.lab === 'lab'
-        ? '<p>With Compose, run <code>docker compose restart dashboard-1</code>. ' +
-          'The new address is the last one in <code>docker compose logs dashboard-1</code>.</p>'
-        : '';
     site.plain(
       response,
       403,
-      `<p>${KEY_PROBLEMS[verdict]}</p><p>Run <code>./kubelab open${name}</code> to get a new address.</p>${withCompose}`,
+      `<p>${KEY_PROBLEMS[verdict]}</p><p>This command prints a new address:</p><pre>${newAddressCommand(deps)}</pre>`,
       // The browser that has used the key can open the same address again.
       verdict === 'wrong' ? undefined : `if (localStorage.getItem('${SESSION_NAME}')) ${OPEN_UI}`,
     );
   }
 
-  function giveSession(response: ServerResponse, token?: string): string {
-    const value = sealVisitor(secret, { token, untilMs: clock.now() + VISIT_VALID_MS }, deps.randomBytes(12));
+  function giveSession(response: ServerResponse, who: Omit<Visitor, 'untilMs'> = {}): string {
+    const value = sealVisitor(
+      secret,
+      { ...who, untilMs: clock.now() + VISIT_VALID_MS },
+      deps.randomBytes(12),
+    );
     response.setHeader(SESSION_NAME, value);
     return value;
   }
@@ -142,16 +138,27 @@ export function createDashboardServer(deps: ServeDeps): Server {
     request: IncomingMessage,
     response: ServerResponse,
   ): Promise<void> {
-    let token = visitor.token;
+    let { token, user } = visitor;
     if (request.method === 'POST') {
-      const body = await readAtMost(request, LOGIN_BYTES_MAX);
+      const body = await readAtMost(request, 2 * TOKEN_LENGTH_MAX);
       const given = body === undefined ? undefined : tokenIn(body.toString('utf8'));
       if (given === undefined || given.length > TOKEN_LENGTH_MAX)
-        return answer(response, 400, `expected a token of at most ${TOKEN_LENGTH_MAX} characters`);
+        return answer(response, 400, `A token can have at most ${TOKEN_LENGTH_MAX} characters.`);
+
       token = given === '' ? undefined : given;
-      giveSession(response, token);
+      user = token === undefined ? undefined : await userOf(api, token);
+      if (token !== undefined && user === undefined)
+        return answer(
+          response,
+          400,
+          'The API server does not accept this token. It may be incomplete or expired.',
+        );
+      giveSession(response, { token, user });
     }
-    sendJson(response, { lab: deps.lab, hasToken: token !== undefined, hasControl: control !== undefined });
+
+    const namespace = /^system:serviceaccount:([^:]+):/.exec(user ?? '')?.[1];
+    const { lab, launcher } = deps;
+    sendJson(response, { lab, launcher, hasToken: token !== undefined, user, namespace } satisfies Session);
   }
 
   async function passControl(

@@ -12,6 +12,11 @@ export class ApiError extends Error {
     this.code = code;
     this.status = status;
   }
+
+  /** Whether the same request may succeed later. */
+  get isTemporary(): boolean {
+    return this.code === 0 || this.code === 429 || this.code >= 500;
+  }
 }
 
 const NO_KEY = 401;

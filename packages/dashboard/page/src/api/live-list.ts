@@ -1,3 +1,4 @@
+import { attempt } from '@kubelab/component-base/errors';
 import { keyOf, type Meta } from '@kubelab/inspect/objects';
 import { ApiError, asApiError, kube } from './http.ts';
 import { source, type Stream } from './source.ts';
@@ -33,11 +34,28 @@ interface WatchEvent {
   readonly object: KubeObject & ListAnswer;
 }
 
+export interface Objects<T = KubeObject> {
+  /** The array keeps its identity until something changes. */
+  readonly items: readonly T[];
+  /** The column definitions. Only set if the objects were requested as a Table. */
+  readonly columns?: readonly Column[];
+  /** False until a read has succeeded. `items` is then empty, which says nothing about the cluster. */
+  readonly isLoaded: boolean;
+  /** True if the items may be out of date, because the watch has failed or another moment is being read. */
+  readonly isOld: boolean;
+  /** The error that currently prevents the list from being read or updated, if any. */
+  readonly error?: ApiError | undefined;
+}
+
+export const NO_OBJECTS: Objects<never> = { items: [], isLoaded: false, isOld: false };
+
 export const AS_TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
 export const AS_OBJECTS = 'application/json';
 /** Events that arrive within this time are rendered together. Tables take longer to render. */
 const DRAW_MS = { objects: 16, table: 100 };
 const RETRY_MS = 1000;
+/** Keeps a watch that ends at once from being restarted in a tight loop. */
+const RELIST_MS = 100;
 /** Permissions rarely change while the dashboard is open, so a forbidden list is retried less often. */
 const REFUSED_RETRY_MS = 15_000;
 const REFUSALS = [401, 403];
@@ -59,14 +77,10 @@ class LiveList {
   #revision = '';
   #stream: Stream | undefined;
   #retry: ReturnType<typeof setTimeout> | undefined;
-  #isRunning = false;
-  #isScheduled = false;
-  /** The array keeps its identity until something changes. */
-  items: readonly KubeObject[] = [];
-  columns: readonly Column[] = [];
-  isLoaded = false;
-  /** The error that currently prevents the list from being updated, if any. */
-  error: ApiError | undefined;
+  /** Set while the list is in use. */
+  #running: AbortController | undefined;
+  #drawing: ReturnType<typeof setTimeout> | undefined;
+  objects: Objects = NO_OBJECTS;
 
   constructor(path: string, accept: string) {
     this.#path = path;
@@ -75,9 +89,9 @@ class LiveList {
 
   subscribe(listener: () => void): () => void {
     this.#listeners.add(listener);
-    if (!this.#isRunning) {
-      this.#isRunning = true;
-      void this.#list();
+    if (this.#running === undefined) {
+      this.#running = new AbortController();
+      void this.#list(this.#running.signal);
     }
     return () => {
       this.#listeners.delete(listener);
@@ -86,83 +100,88 @@ class LiveList {
   }
 
   #stopIfUnused(): void {
-    if (this.#listeners.size > 0 || !this.#isRunning) return;
-    this.#isRunning = false;
-    clearTimeout(this.#retry);
-    this.#stream?.end();
-    this.#stream = undefined;
+    if (this.#listeners.size > 0) return;
+    this.#running?.abort();
+    this.#running = undefined;
+    this.#stopWatching();
+    this.objects = NO_OBJECTS;
   }
 
-  async #list(): Promise<void> {
+  #stopWatching(): void {
+    clearTimeout(this.#retry);
+    clearTimeout(this.#drawing);
+    this.#stream?.end();
+    this.#stream = this.#drawing = undefined;
+  }
+
+  async #list(signal: AbortSignal): Promise<void> {
     try {
-      const answer = await kube<ListAnswer>(this.#path, { accept: this.#accept });
-      if (!this.#isRunning) return;
+      const answer = await kube<ListAnswer>(this.#path, { accept: this.#accept, signal });
+      if (signal.aborted) return;
       this.#items.clear();
       for (const item of itemsOf(answer)) this.#items.set(keyOf(item), item);
-      this.columns = answer.columnDefinitions ?? [];
       this.#revision = answer.metadata?.resourceVersion ?? '';
-      this.isLoaded = true;
-      this.error = undefined;
-      this.#changed();
-      this.#watch();
+      const columns = answer.columnDefinitions ?? [];
+      this.#show({ items: [...this.#items.values()], columns, isLoaded: true, isOld: false });
+      this.#watch(signal);
     } catch (error) {
-      this.#fail(asApiError(error));
+      if (!signal.aborted) this.#fail(asApiError(error), signal);
     }
   }
 
-  #watch(): void {
+  #watch(signal: AbortSignal): void {
     let rest = '';
     const onData = (text: string) => {
       const lines = (rest + text).split('\n');
       rest = lines.pop() ?? '';
-      for (const line of lines) if (line !== '') this.#apply(JSON.parse(line) as WatchEvent);
+      if (lines.every((line) => line === '' || attempt(() => this.#apply(JSON.parse(line) as WatchEvent))))
+        return;
+
+      // The watch's revision was compacted, or an event cannot be read, so everything is listed again.
+      this.#stopWatching();
+      this.#show({ ...this.objects, isOld: true });
+      this.#retry = setTimeout(() => void this.#list(signal), RELIST_MS);
     };
     const onEnd = (why: string) => {
       this.#stream = undefined;
-      if (!this.#isRunning) return;
-      if (why === '') this.#watch();
-      else this.#fail(new ApiError(0, undefined, why));
+      if (why === '') this.#retry = setTimeout(() => this.#watch(signal), RELIST_MS);
+      else this.#fail(new ApiError(0, undefined, why), signal);
     };
     const query = `watch=1&allowWatchBookmarks=true&resourceVersion=${this.#revision}`;
     const url = `${this.#path}${this.#path.includes('?') ? '&' : '?'}${query}`;
     this.#stream = source.open('read', url, { onData, onEnd }, this.#accept);
   }
 
-  #apply({ type, object }: WatchEvent): void {
-    if (type === 'ERROR') {
-      // The watch's revision was compacted, so everything is listed again.
-      this.#stream?.end();
-      this.#retry = setTimeout(() => void this.#list(), 0);
-      return;
-    }
+  /** Returns false if the watch cannot continue. */
+  #apply({ type, object }: WatchEvent): boolean {
+    if (type === 'ERROR') return false;
     const changed = this.#accept === AS_TABLE ? itemsOf(object) : [object];
     this.#revision = (changed[0] ?? object).metadata?.resourceVersion ?? this.#revision;
-    if (type === 'BOOKMARK') return;
+    if (type === 'BOOKMARK') return true;
+
     for (const item of changed) {
       if (type === 'DELETED') this.#items.delete(keyOf(item));
       else this.#items.set(keyOf(item), item);
     }
-    this.#changed();
-  }
-
-  #fail(error: ApiError): void {
-    this.error = error;
-    this.#changed();
-    const pauseMs = REFUSALS.includes(error.code) ? REFUSED_RETRY_MS : RETRY_MS;
-    if (this.#isRunning) this.#retry = setTimeout(() => void this.#list(), pauseMs);
-  }
-
-  #changed(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    setTimeout(
+    this.#drawing ??= setTimeout(
       () => {
-        this.#isScheduled = false;
-        this.items = [...this.#items.values()];
-        for (const listener of this.#listeners) listener();
+        this.#drawing = undefined;
+        this.#show({ ...this.objects, items: [...this.#items.values()] });
       },
       DRAW_MS[this.#accept === AS_TABLE ? 'table' : 'objects'],
     );
+    return true;
+  }
+
+  #fail(error: ApiError, signal: AbortSignal): void {
+    this.#show({ ...this.objects, isOld: this.objects.isLoaded, error });
+    const pauseMs = REFUSALS.includes(error.code) ? REFUSED_RETRY_MS : RETRY_MS;
+    this.#retry = setTimeout(() => void this.#list(signal), pauseMs);
+  }
+
+  #show(objects: Objects): void {
+    this.objects = objects;
+    for (const listener of this.#listeners) listener();
   }
 }
 

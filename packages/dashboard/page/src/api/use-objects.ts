@@ -1,18 +1,21 @@
 import { useEffect, useState } from 'preact/hooks';
-import { type ApiError, asApiError } from './http.ts';
-import { AS_OBJECTS, type Column, itemsOf, type KubeObject, type ListAnswer, liveList } from './live-list.ts';
+import { asApiError } from './http.ts';
+import {
+  AS_OBJECTS,
+  itemsOf,
+  type KubeObject,
+  type ListAnswer,
+  liveList,
+  NO_OBJECTS,
+  type Objects,
+} from './live-list.ts';
 import { kubeAt, type Moment, moment } from './moment.ts';
+import { poll } from './poll.ts';
 import { useStore } from './store.ts';
 
-export interface Objects<T> {
-  readonly items: readonly T[];
-  /** The column definitions. Only set if the objects were requested as a Table. */
-  readonly columns?: readonly Column[];
-  readonly isLoaded: boolean;
-  readonly error?: ApiError | undefined;
-}
+export type { Objects };
 
-const NOTHING: Objects<never> = { items: [], isLoaded: false };
+const RETRY_MS = 2000;
 
 /**
  * Returns a collection's objects. Watches them while the dashboard shows the live state. If it shows a past revision, lists them at that
@@ -27,24 +30,34 @@ export function useObjectsAt<T extends KubeObject>(
   at: Moment | undefined,
   accept = AS_OBJECTS,
 ): Objects<T> {
-  const [objects, setObjects] = useState<Objects<KubeObject>>(NOTHING);
+  const [key, revision] = [`${accept} ${path}`, at?.revision];
+  const [read, setRead] = useState<{ key: string; revision?: number | undefined; objects: Objects }>();
   useEffect(() => {
     if (path === undefined) return undefined;
-    if (at !== undefined) return readPast(path, at, accept, setObjects);
+    const show = (objects: Objects) => setRead({ key, revision, objects });
+    if (at !== undefined) return readPast(path, at, accept, show);
+
     const list = liveList(path, accept);
-    const look = () =>
-      setObjects({ items: list.items, columns: list.columns, isLoaded: list.isLoaded, error: list.error });
-    if (list.isLoaded || list.error !== undefined) look();
-    return list.subscribe(look);
-  }, [path, at?.revision]);
-  return path === undefined ? NOTHING : (objects as Objects<T>);
+    if (list.objects !== NO_OBJECTS) show(list.objects);
+    return list.subscribe(() => show(list.objects));
+  }, [key, revision]);
+
+  if (path === undefined || read?.key !== key) return NO_OBJECTS;
+  // The objects of the previous moment stay until the chosen one has been read, so that the view does not flicker.
+  return (read.revision === revision ? read.objects : { ...read.objects, isOld: true }) as Objects<T>;
 }
 
-function readPast(path: string, at: Moment, accept: string, show: (objects: Objects<KubeObject>) => void) {
-  const stop = new AbortController();
-  kubeAt<ListAnswer>(path, at, { accept, signal: stop.signal }).then(
-    (list) => show({ items: itemsOf(list), columns: list.columnDefinitions ?? [], isLoaded: true }),
-    (error: unknown) => stop.signal.aborted || show({ items: [], isLoaded: true, error: asApiError(error) }),
-  );
-  return () => stop.abort();
+function readPast(path: string, at: Moment, accept: string, show: (objects: Objects) => void) {
+  return poll(async (signal) => {
+    try {
+      const list = await kubeAt<ListAnswer>(path, at, { accept, signal });
+      const columns = list.columnDefinitions ?? [];
+      if (!signal.aborted) show({ items: itemsOf(list), columns, isLoaded: true, isOld: false });
+      return undefined;
+    } catch (thrown) {
+      const error = asApiError(thrown);
+      if (!signal.aborted) show({ ...NO_OBJECTS, error });
+      return error.isTemporary ? RETRY_MS : undefined;
+    }
+  });
 }

@@ -108,6 +108,6 @@ function stateFor(
   { cluster, leaders }: { readonly cluster: Cluster; readonly leaders: Leaders },
 ): ClusterState {
   const lease: LeaseObject | undefined =
-    kind === 'node' ? liveList(nodeLeasePath(member)).items[0] : undefined;
+    kind === 'node' ? liveList(nodeLeasePath(member)).objects.items[0] : undefined;
   return { ...cluster, leader: leaders.get(kind), heartbeat: heartbeatOf(lease) };
 }

@@ -1,6 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
+import type { Session } from '../../../src/core/session.ts';
 import { ApiError, asApiError, askJson, onSessionExpired } from '../api/http.ts';
 import { followLab, lab } from '../api/lab.ts';
+import { session } from '../api/session.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { BoardPage } from '../board/board-page.tsx';
@@ -10,17 +12,14 @@ import { Contents, RECORDING_TABS, RecordingPage } from '../recording/recording-
 import { RecordedTimeBar } from '../recording/recorded-time-bar.tsx';
 import { StorePage } from '../store-page/store-page.tsx';
 import { TimeBar } from '../time/time-bar.tsx';
+import { Boundary } from './boundary.tsx';
 import { Button } from './button.tsx';
-import { Menu } from './menu.tsx';
+import { Confirmation } from './dialog.tsx';
+import { Identity } from './identity.tsx';
 import { Notices } from './notices.tsx';
 import { link, route } from './route.ts';
 import { toggleTheme } from './theme.ts';
 import icon from '../icon.svg';
-
-export interface Session {
-  readonly lab: string;
-  readonly hasToken: boolean;
-}
 
 const TABS = [
   ['board', 'Board'],
@@ -33,14 +32,15 @@ let isFollowing = false;
 const RETRY_MS = 1500;
 
 export function App() {
-  const [session, setSession] = useState<Session | undefined>();
+  const [isSignedIn, setSignedIn] = useState(false);
   const [problem, setProblem] = useState<ApiError | undefined>();
   useEffect(() => {
     onSessionExpired(() => setProblem(new ApiError(401, undefined, '')));
     const enter = () =>
       askJson<Session>('/session').then(
         (found) => {
-          setSession(found);
+          session.set({ ...session.value, ...found });
+          setSignedIn(true);
           setProblem(undefined);
           document.title = `${found.lab} · kubelab`;
           if (!isFollowing) void followLab();
@@ -54,10 +54,10 @@ export function App() {
     void enter();
   }, []);
   if (problem !== undefined) return <Gate problem={problem} />;
-  return session === undefined ? null : <Shell session={session} onSession={setSession} />;
+  return isSignedIn ? <Shell /> : null;
 }
 
-function Shell({ session, onSession }: { session: Session; onSession: (next: Session) => void }) {
+function Shell() {
   const { parts } = useStore(route);
   const here = parts[0] ?? 'board';
   const { replay } = source;
@@ -67,7 +67,7 @@ function Shell({ session, onSession }: { session: Session; onSession: (next: Ses
         <a class="brand" href="#/board">
           <img src={icon} alt="" />
           <span>
-            kubelab <span class="lab">{session.lab}</span>
+            kubelab <span class="lab">{session.value.lab}</span>
           </span>
         </a>
         <nav class="tabs" aria-label="Main navigation">
@@ -81,28 +81,29 @@ function Shell({ session, onSession }: { session: Session; onSession: (next: Ses
           <Button class="is-quiet" onClick={toggleTheme} aria-label="Switch between dark and light theme">
             ◐
           </Button>
-          {replay === undefined ? (
-            <Identity session={session} onSession={onSession} />
-          ) : (
-            <Contents replay={replay} />
-          )}
+          {replay === undefined ? <Identity /> : <Contents replay={replay} />}
         </div>
       </header>
-      {!session.hasToken && <Lessons />}
+      <Boundary>{!session.value.hasToken && <Lessons />}</Boundary>
       <main class="main">
-        <Notices />
         <ServerNotice />
-        {here === 'objects' ? (
-          <ObjectsPage />
-        ) : here === 'store' ? (
-          <StorePage />
-        ) : replay !== undefined && here !== 'board' ? (
-          <RecordingPage replay={replay} />
-        ) : (
-          <BoardPage />
-        )}
+        <Boundary key={here}>
+          {here === 'objects' ? (
+            <ObjectsPage />
+          ) : here === 'store' ? (
+            <StorePage />
+          ) : replay !== undefined && here !== 'board' ? (
+            <RecordingPage replay={replay} />
+          ) : (
+            <BoardPage />
+          )}
+        </Boundary>
       </main>
-      {here !== 'store' && (replay === undefined ? <TimeBar /> : <RecordedTimeBar replay={replay} />)}
+      <Boundary>
+        {here !== 'store' && (replay === undefined ? <TimeBar /> : <RecordedTimeBar replay={replay} />)}
+      </Boundary>
+      <Notices />
+      <Confirmation />
     </div>
   );
 }
@@ -115,29 +116,6 @@ function ServerNotice() {
         {error} The dashboard reconnects automatically.
       </p>
     </div>
-  );
-}
-
-/** Renders a menu that shows the current user and allows switching users. */
-function Identity({ session, onSession }: { session: Session; onSession: (next: Session) => void }) {
-  const change = async (token: string) => {
-    onSession(await askJson<Session>('/session', { method: 'POST', body: { token } }));
-    location.reload();
-  };
-  const paste = () => {
-    const token = prompt('Enter the token of a user or ServiceAccount:');
-    if (token !== null && token.trim() !== '') void change(token);
-  };
-  return (
-    <Menu
-      label="Current user"
-      items={[
-        { label: 'Use a token …', act: paste },
-        { label: 'Switch back to administrator', isHidden: !session.hasToken, act: () => void change('') },
-      ]}
-    >
-      {session.hasToken ? 'Token user' : 'Administrator'}
-    </Menu>
   );
 }
 

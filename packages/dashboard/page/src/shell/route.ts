@@ -1,10 +1,14 @@
+import { attempt } from '@kubelab/component-base/errors';
 import { Store } from '../api/store.ts';
 
 /** Reads the current route. It is kept in the URL fragment, so the server does not need to know it. */
 function read() {
   const [path = '', query = ''] = location.hash.replace(/^#\/?/, '').split('?');
   return {
-    parts: path.split('/').filter(Boolean).map(decodeURIComponent),
+    parts: path
+      .split('/')
+      .filter(Boolean)
+      .map((part) => attempt(() => decodeURIComponent(part)) ?? part),
     query: new URLSearchParams(query),
   };
 }

@@ -1,0 +1,28 @@
+/** Writes the commands that advice names so that they work for one lab, however it was started. */
+
+/** How a user without Node.js runs kubelab and kubectl. */
+export const COMPOSE_RUN = 'docker compose run --rm';
+export const COMPOSE_KUBELAB = `${COMPOSE_RUN} kubelab`;
+
+export interface CommandTarget {
+  readonly lab: string;
+  /** What starts kubelab: `./kubelab`, `kubelab` or `COMPOSE_KUBELAB`. */
+  readonly launcher: string;
+}
+
+/**
+ * Rewrites a command line that begins with `kubelab` or `kubectl`, and leaves others unchanged. kubectl is run
+ * through kubelab, because the user's own may be missing, or may have another cluster as its current context.
+ */
+export function commandFor({ lab, launcher }: CommandTarget, command: string): string {
+  const [, program, rest = ''] = /^(kubelab|kubectl)( .*)$/s.exec(command) ?? [];
+  if (program === undefined) return command;
+  if (launcher === COMPOSE_KUBELAB) {
+    // Compose cannot allocate a terminal for a command that reads a here-document.
+    return `${COMPOSE_RUN}${/^.* <</.test(command) ? ' -T' : ''} ${command}`;
+  }
+
+  const name = lab === 'lab' ? '' : ` --name ${lab}`;
+  if (program === 'kubectl') return `${launcher} kubectl${name}${rest}`;
+  return launcher + rest.replace(/(?= -- )|$/, name);
+}
