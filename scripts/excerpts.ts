@@ -21,7 +21,7 @@ export function read(path: string): string {
 }
 
 export function documentPaths(): string[] {
-  return globSync(['docs/*.md', 'docs/reference/*.md'], { cwd: ROOT });
+  return globSync('docs/{,reference/,results/,internals/}*.md', { cwd: ROOT });
 }
 
 export function excerptsOfSources(): Map<string, Excerpt> {

@@ -1,7 +1,7 @@
 /**
  * Runs the tests: `run-tests.ts [LANE] [WORD...] [--case PATTERN] [--jobs N] [--coverage] [--resume] [--failed]
  * [--shard INDEX/COUNT]`. Words select files by their paths, and `--case` selects tests by their titles, which in
- * `unit` include the file's path. docs/reference/testing.md describes the other flags.
+ * `unit` include the file's path. docs/internals/testing.md describes the other flags.
  * Without a lane it runs what `npm test` runs: the checks, `unit` and `smoke`.
  *
  * The lanes are `unit` (needs nothing installed), `smoke` (one real lab), `e2e` (installation, every driver and every component as a real

@@ -19,7 +19,7 @@ These files are read:
 ${Object.values(INPUTS)
   .map((glob) => `  ${glob}\n`)
   .join('')}
-See docs/reference/kubernetes-version.md for the remaining steps.
+See docs/internals/kubernetes-version.md for the remaining steps.
 `;
 
 async function main(): Promise<number> {

@@ -1,6 +1,6 @@
 /**
  * Mutation testing: makes small changes to the sources, one at a time, and prints those that no unit test of the
- * same package notices. docs/reference/testing.md describes the method.
+ * same package notices. docs/internals/testing.md describes the method.
  */
 import { existsSync, globSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';

@@ -129,7 +129,7 @@ export const PLAYS: readonly Play[] = [
     before: `node -e "import('${import.meta.dirname}/../support/test-image.ts').then((it) => it.writeTestImage('web.tar', it.findBusybox()))"
       kubectl create deployment web --image=web:1 --dry-run=client -o yaml >web.yaml`,
   },
-  { page: 'docs/developing.md', lab: { own: 'hollow' } },
+  { page: 'docs/internals/developing.md', lab: { own: 'hollow' } },
   {
     page: 'docs/courses.md',
     lab: { own: 'hollow' },

@@ -1,5 +1,5 @@
 // needs: engine
-/** Runs generated sequences of commands against a model. docs/reference/testing.md lists the variables. */
+/** Runs generated sequences of commands against a model. docs/internals/testing.md lists the variables. */
 import { COMMANDS } from './kind.ts';
 import { verifySeeds } from './verify.ts';
 

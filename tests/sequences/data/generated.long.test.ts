@@ -1,5 +1,5 @@
 // needs: engine
-/** Runs generated sequences that check data. docs/reference/testing.md lists the variables. */
+/** Runs generated sequences that check data. docs/internals/testing.md lists the variables. */
 import { verifySeeds } from '../verify.ts';
 import { DATA } from './kind.ts';
 
