@@ -7,7 +7,6 @@
  * - `/v1/cache/download?name=&architecture=&mirrors=&digest=&silenceMs=&mode=` returns lines of JSON: `{id}` when the
  *   runtime can begin, `{bytes, totalBytes}` twice a second, and `{error, isStalled}` on failure. The kubelet
  *   disconnects when its runtime has finished. `mode` is `online`, or `offline` to use only what is cached.
- *   Kubelets of 0.6.0 send no mode, and get `{isDone}` when the whole image is in the cache.
  * - `/v1/cache/manifests?digest=` and `/v1/cache/blobs?digest=` return a file from the cache. With `&id=`, that
  *   download fetches the file if it is missing.
  * - `/v1/cache/report?name=&skipped=` stores what a pull has skipped, for `kubelab cache`.
@@ -150,12 +149,12 @@ export class CacheServer {
     let download: Download | undefined;
     const run = async () => {
       download = await this.#begin(image, digest, query);
-      if (query.has('mode')) await this.#follow(download, closed, (id) => send({ id }));
+      await this.#follow(download, closed, (id) => send({ id }));
       // The download continues if the node disconnects, because the node that replaces it needs the same image.
       await download.complete();
     };
     const result = run().then(
-      () => ({ isDone: true }),
+      () => ({}),
       (error: unknown) => ({ error: describe(error), isStalled: isStall(error) }),
     );
 
