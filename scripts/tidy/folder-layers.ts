@@ -98,7 +98,7 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     ['folder'],
     ['drivers'],
     // Operations on a lab that is open
-    ['api.ts', 'full-disk', 'operate.ts', 'publisher'],
+    ['api.ts', 'full-disk', 'migrate-files.ts', 'operate.ts', 'publisher'],
     ['saves'],
     ['running-lab.ts'],
     ['in-container'],

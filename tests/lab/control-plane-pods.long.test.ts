@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from '../support/lab.ts';
@@ -68,25 +66,5 @@ suite('control-plane nodes', { skip: unavailable(), timeout: 900_000 }, () => {
       120_000,
       2000,
     );
-  });
-
-  test('a lab created by an earlier kubelab version runs from JSON manifests', async () => {
-    await lab.ok(['stop'], { timeoutMs: 120_000 });
-    const file = join(lab.folder, 'lab.json');
-    await writeFile(
-      file,
-      JSON.stringify(JSON.parse(await readFile(file, 'utf8')), (key, value: unknown) =>
-        key === 'layout' ? undefined : value,
-      ),
-    );
-    for (const node of ['node-1', 'node-2', 'node-3'])
-      await rm(join(lab.folder, 'data', node, 'etc/kubernetes'), { recursive: true });
-    await lab.ok(['start'], { timeoutMs: 400_000 });
-    assert.equal(await lab.ok(['shell', 'node-3', '--', 'ls', '/etc/kubernetes/manifests']), 'etcd.json\n');
-    await lab.kubectlOk(['get', 'configmap', 'while-one-is-gone']);
-    await lab.ok(['stop', 'scheduler-1']);
-    await lab.ok(['shell', 'node-1', '--', 'test', '-f', '/etc/kubernetes/kube-scheduler.json']);
-    await lab.ok(['start', 'scheduler-1']);
-    await lab.ok(['shell', 'node-1', '--', 'test', '-f', '/etc/kubernetes/manifests/kube-scheduler.json']);
   });
 });

@@ -15,7 +15,7 @@ import { DNSSEC_OK, decode, encode, type OptAnswer, type Packet } from 'dns-pack
 import { buildChains } from './chain.ts';
 import { encodeReply } from './core/fit.ts';
 import { codeName, type Query } from './core/query.ts';
-import { serverBlocks, withFormerDefaults } from './core/server-blocks.ts';
+import { serverBlocks } from './core/server-blocks.ts';
 import { filesOf } from './files.ts';
 import type { Cluster } from './view.ts';
 
@@ -67,11 +67,11 @@ const FILES = new Map([
 ]);
 
 /** Loads a Corefile, or only the plugins of its one server block. */
-async function serve(text: string, adapt = (line: Parameters<typeof withFormerDefaults>[0]) => line) {
+async function serve(text: string) {
   const [clock, metrics, lines] = [new FakeClock(), new Metrics(), [] as string[]];
   const record = (line: string) => void lines.push(line);
   const { blocks } = checkCorefile(text.startsWith('.') ? text : `. {\n${text}\n}`, 'Corefile', () => true);
-  const chains = await buildChains(serverBlocks(blocks.map(adapt)), {
+  const chains = await buildChains(serverBlocks(blocks), {
     clock,
     metrics,
     random: seededRandom(1),
@@ -336,17 +336,6 @@ test('prometheus counts queries by zone, type, response code and plugin, with bo
     ['cache_entries', { type: 'denial' }, 3],
   ] as const)
     assert.equal(await metricValue(metrics, `coredns_${name}`, labels), value, name);
-});
-
-test('the short Corefile of an earlier version keeps the settings that its nodes had built in', async (t) => {
-  const { address } = await upstream(t);
-  const plugins = `${KUBERNETES}\nhosts {\n192.0.2.9 a.test\n}\nforward . ${address}\ncache 30`;
-  const { ask, clock } = await serve(plugins, withFormerDefaults);
-  assert.match(await ask('10-244-0-2.default.pod.cluster.local'), /10\.244\.0\.2$/);
-  assert.match(await ask('1.2.0.192.in-addr.arpa'), /192\.0\.2\.1$/);
-  await ask(`web.${SVC}`);
-  await clock.advance(2000);
-  assert.equal(await ask(`web.${SVC}`), `web.${SVC} 5 10.96.0.7`);
 });
 
 test('an invalid setting of a plugin is an error that names the plugin', async () => {

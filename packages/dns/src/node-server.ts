@@ -6,7 +6,7 @@ import { pathExists } from '@kubelab/component-base/path-exists';
 import { buildChains, type Chains } from './chain.ts';
 import { COREFILE, type PodFiles } from './core/pod-files.ts';
 import { failure, type Query, REFUSED, type Reply } from './core/query.ts';
-import { serverBlocks, withFormerDefaults } from './core/server-blocks.ts';
+import { serverBlocks } from './core/server-blocks.ts';
 import { filesOf, importsFrom } from './files.ts';
 import type { ServerDeps } from './plugins/plugin.ts';
 import { serversOf } from './upstream.ts';
@@ -52,7 +52,7 @@ export class NodeServer {
     const imports = importsFrom(files, COREFILE, onNotice);
     const { blocks, notices } = checkCorefile(files.read(COREFILE) ?? '', COREFILE, isFile, {}, imports);
 
-    const servers = serverBlocks(blocks.map(withFormerDefaults).map(withoutNeedlessProbe));
+    const servers = serverBlocks(blocks.map(withoutNeedlessProbe));
     const chains = await buildChains(servers, {
       ...this.#deps,
       files,

@@ -1,13 +1,13 @@
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { constants, existsSync } from 'node:fs';
-import { access, mkdir, readdir, readFile, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { access, mkdir, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { LAB_VOLUMES_DIR } from '@kubelab/api/storage-class';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import { isBlank, replaceFile } from '@kubelab/component-base/durable-files';
-import { expecting, harmless, ifMissing } from '@kubelab/component-base/errors';
+import { harmless, ifMissing } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { renewedKubeconfig } from '@kubelab/lab/folder';
@@ -16,6 +16,7 @@ import { findNatTool, findProgram, missingControllers } from '@kubelab/lab/proce
 import { kubeletFolders, MANIFESTS } from './children.ts';
 import type { NodeFlags } from './flags.ts';
 import { enforceLimits } from './limits.ts';
+import { unlinkKubeconfig } from './migrations.ts';
 import type { NodeCgroups } from './runc-wrapper.ts';
 import { createStandardFolders } from './standard-folders.ts';
 
@@ -133,9 +134,8 @@ export async function copyAdminKubeconfig(
   const fresh = await readFile(admin, 'utf8').catch(ifMissing);
   if (fresh === undefined) return;
 
-  // Releases before 0.7.0 created a link, through which a command could overwrite `admin.conf`.
-  const isLink = (await readlink(own).catch(expecting('ENOENT', 'EINVAL'))) === admin;
-  if (isLink || !existsSync(dirname(own))) {
+  await unlinkKubeconfig(admin, own);
+  if (!existsSync(dirname(own))) {
     await mkdir(dirname(own), { recursive: true });
     return await replaceFile(own, fresh, { mode: 0o600 });
   }

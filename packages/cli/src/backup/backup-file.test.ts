@@ -8,7 +8,13 @@ import type { LabPlan } from '@kubelab/lab/plan';
 import { pack } from 'tar-stream';
 import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, writeBackup } from './backup-file.ts';
 
-const PLAN = { name: 'shop', driver: 'hollow', members: [{ kind: 'etcd', index: 1 }] } as unknown as LabPlan;
+const PLAN = {
+  name: 'shop',
+  driver: 'hollow',
+  runtime: 'docker',
+  isForLessons: false,
+  members: [{ kind: 'etcd', index: 1 }],
+} as unknown as LabPlan;
 const HEADER: BackupHeader = { format: 'kubelab-backup', version: 1, madeAt: '', plan: PLAN };
 
 suite('backup files', () => {

@@ -106,11 +106,7 @@ export function isUsersObject(object: Manifest): boolean {
 function isUnedited(data: unknown): boolean {
   const { Corefile = '' } = (data ?? {}) as { Corefile?: string };
   const clusterDomain = /kubernetes (\S+)/.exec(Corefile)?.[1] ?? '';
-  const current = defaultCorefile(clusterDomain);
-  // Earlier versions wrote `cache` without options, or only three plugins.
-  if ([current, current.replace(/(cache 30) \{[^}]*\}/, '$1')].includes(Corefile)) return true;
-  const words = 'kubernetes \\S+ in-addr.arpa ip6.arpa forward . /etc/resolv.conf cache 30';
-  return new RegExp(`^\\.:53 { ${words} }$`).test(Corefile.trim().replaceAll(/\s+/g, ' '));
+  return Corefile === defaultCorefile(clusterDomain);
 }
 
 function isForeignSlice(manager: string | undefined): boolean {

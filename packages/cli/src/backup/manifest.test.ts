@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { defaultCorefile } from '@kubelab/api/cluster-dns';
 import { parse } from 'yaml';
 import { isUsersObject, withoutManagedEndpoints, withoutUnusedGateways } from './cluster-objects.ts';
 import { fileOf } from './export-layout.ts';
@@ -136,11 +137,11 @@ suite('exporting objects as manifests for another cluster', () => {
     const corefile = (more: string) => ({
       metadata: { name: 'coredns', namespace: 'kube-system' },
       data: {
-        Corefile: `.:53 {\n    kubernetes cluster.local in-addr.arpa ip6.arpa\n    forward . /etc/resolv.conf\n    cache 30\n${more}}\n`,
+        Corefile: defaultCorefile('cluster.local') + more,
       },
     });
     assert.equal(isUsersObject(manifest('ConfigMap', corefile(''))), false);
-    assert.equal(isUsersObject(manifest('ConfigMap', corefile('    hosts {\n    }\n'))), true);
+    assert.equal(isUsersObject(manifest('ConfigMap', corefile('a.test {\n    whoami\n}\n'))), true);
     assert.equal(isUsersObject(manifest('Secret', { type: 'kubernetes.io/service-account-token' })), false);
     assert.equal(isUsersObject(manifest('ServiceAccount', { metadata: { name: 'default' } })), false);
     const member = { name: 'etcd-1', annotations: { 'kubelab.dev/member': 'etcd-1' } };

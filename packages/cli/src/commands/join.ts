@@ -89,7 +89,7 @@ export const join = defineCommand({
     const driver = usableDriver(flags.driver, info);
     const { hasContainers, hasMemberNetwork } = describeDriver(driver);
     const gaps = hasContainers ? await requireNamespaces() : [];
-    requireFeatures(gaps, { ...info, runtime: info.runtime ?? 'docker' });
+    requireFeatures(gaps, info);
     if (hasContainers && info.runtime === 'crio') await requireCrio(driver);
     if (gaps.length > 0) terminalReporter().warn(`warning: ${gapsNotice(gaps)}`);
     await requireProxyMode(

@@ -54,7 +54,7 @@ async function restoreLab(file: string, name: string): Promise<void> {
   await requireVacant(folder);
   await folder.requireOwn();
   const gaps = await requireDriver(header.plan.driver, { mayInstall: false, report });
-  requireFeatures(gaps, { ...header.plan, runtime: header.plan.runtime ?? 'docker' });
+  requireFeatures(gaps, header.plan);
   if (header.plan.runtime === 'crio') await requireCrio(header.plan.driver);
   if (gaps.length > 0) report.warn(`warning: ${gapsNotice(gaps)}`);
   await requireProxyMode(header.plan, { mayInstall: false, report });

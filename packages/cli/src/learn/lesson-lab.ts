@@ -42,7 +42,7 @@ export async function findLessonLab({ name, driver }: LessonLabOptions): Promise
   const folder = new LabFolder(name);
   if ((await folder.read()) === undefined) return undefined;
   const lab = await openFolder(folder);
-  if (!describeLab(lab.plan).hasControlPlane || !describeLab(lab.plan).isForLessons)
+  if (!describeLab(lab.plan).hasControlPlane || !lab.plan.isForLessons)
     throw new UsageError(
       `lab "${name}" was not created for lessons, and a lesson would reset it`,
       'choose another --name',
@@ -164,7 +164,8 @@ async function planLessonLab(
   // A lesson can be read on hollow nodes. It says that they run nothing, and none of its checks passes there.
   const { driver, gaps } = await usableDriver(asked.driver, { mayInstall: yes, allowsHollow: true, report });
   await requireConsent(lessons, driver, yes);
-  const request = { ...asked, driver, runtime: asked.runtime ?? (await chooseRuntime(driver, report.info)) };
+  const runtime = asked.runtime ?? (await chooseRuntime(driver, report.info));
+  const request = { ...asked, driver, runtime, isForLessons: true };
   await using _lock = await takeCreationLock(folder, report.info);
   if (await folder.isLab()) throw new Error(`another command has just created lab "${name}": try again`);
   return await createLab(folder, request, { gaps }, (notice) => report.warn(`warning: ${notice}`));

@@ -4,6 +4,7 @@ import {
   inTurns,
   logFault,
   type MemberStatus,
+  migrateFiles,
   type OpenLab,
   operate,
   readMigrated,
@@ -94,6 +95,7 @@ export async function startMembers(
   const members = chosen.map(({ name }) => requireMember(lab.plan, name));
   const states = await lab.driver.status(lab);
   await requireThisVersion(lab, states);
+  await migrateFiles(lab);
   // A lab that an earlier version created may lack certificates that this version needs.
   await completePki(lab);
   await using restart = new Restart(lab, states, members, report);
@@ -149,6 +151,7 @@ async function startCluster(
   await driver.clearLeftovers(lab);
   await renewCertificates(lab, report, sinceMs);
   const before = await stopOtherVersion(lab, report);
+  await migrateFiles(lab);
   await requireFreePort(lab, before);
   const failing = new FailingMembers(lab, before);
   const thawed = await restartFrozenKubelets(lab, plan.members);
@@ -370,6 +373,7 @@ function startSteps(
 async function startJoined(lab: OpenLab, report: Reporter): Promise<readonly string[]> {
   await lab.driver.clearLeftovers(lab);
   await stopOtherVersion(lab, report);
+  await migrateFiles(lab);
   await lab.driver.prepare(lab, () => undefined);
   await restartFrozenKubelets(lab, lab.plan.members);
   await lab.driver.start(lab, lab.plan.members);

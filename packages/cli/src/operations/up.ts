@@ -23,7 +23,6 @@ import {
   type LabConfig,
   type LabPlan,
   type LabRequest,
-  LESSON_NODES,
   membersOf,
   planLab,
   requireCapability,
@@ -123,7 +122,7 @@ async function undoChange(
 }
 
 /** The fields of a plan that are not settings, such as the results of probing the machine. */
-type Findings = Pick<LabPlan, 'isFallback' | 'gaps' | 'isNotForLessons'>;
+type Findings = Pick<LabPlan, 'isFallback' | 'gaps'>;
 type ResolvedRequest = { readonly request: LabRequest } & Findings;
 
 /**
@@ -133,13 +132,12 @@ type ResolvedRequest = { readonly request: LabRequest } & Findings;
 export async function createLab(
   folder: LabFolder,
   request: LabRequest,
-  { isFallback, gaps = [], isNotForLessons }: Findings,
+  { isFallback, gaps = [] }: Findings,
   warn: Reporter['warn'],
 ): Promise<OpenLab> {
   const plan = await claimPlan(folder, undefined, request, (allocate) => ({
     ...withGaps(planLab(request, allocate), gaps),
     ...(isFallback && { isFallback }),
-    ...(isNotForLessons && { isNotForLessons }),
   }));
   if (gaps.length > 0) warn(gapsNotice(gaps));
   await folder.create({ version: 1, plan, down: [] });
@@ -270,7 +268,6 @@ export async function resolveRequest(
       isOnKindNetwork,
       isForTests,
     },
-    isNotForLessons: config.nodes?.some((node) => node.name === LESSON_NODES[0]) || undefined,
     isFallback: wanted.driver === undefined && !describeDriver(driver).hasContainers,
   };
 }

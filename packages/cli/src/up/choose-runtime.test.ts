@@ -24,14 +24,14 @@ test('without ctr, nodes fall back to Docker and the reason is reported', async 
   assert.match(lines.join(), /^Runtime: docker \(containerd needs ctr /);
 });
 
-test('an existing lab keeps its container runtime, which defaults to Docker if its plan specifies none', () => {
+test('an existing lab keeps its container runtime', () => {
   const ask = (runtime: string | undefined, current = old) =>
     requestOf('old', { runtime }, { notices: [] }, current);
   const old = testPlan({ name: 'old' });
-  assert.equal(old.runtime, undefined);
+  assert.equal(old.runtime, 'docker');
   assert.equal(
     extendPlan(old, { ...SMALL_LAB, ...ask(undefined), driver: 'netns', nodes: 2 }, testAllocator()).runtime,
-    undefined,
+    'docker',
   );
   assert.throws(() => ask('containerd'), /the nodes of lab "old" run docker/);
   assert.equal(ask(undefined, testPlan({ name: 'old', runtime: 'containerd' })).runtime, 'containerd');

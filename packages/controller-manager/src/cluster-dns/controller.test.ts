@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { ConfigMap, Deployment, type NewObject, Node, ReplicaSet, Service } from '@kubelab/api';
-import { restartedCondition } from '@kubelab/api/cluster-dns';
+import { defaultCorefile, restartedCondition } from '@kubelab/api/cluster-dns';
 import { deploymentController } from '../deployment/controller.ts';
 import { startHarness } from '../testing/harness.ts';
 import { clusterDnsController } from './controller.ts';
@@ -99,4 +99,44 @@ test('a lab of an earlier version gets the Deployment and the metrics port, but 
   assert.equal(service?.metadata.annotations?.['prometheus.io/scrape'], 'true');
   assert.ok(client.find(Deployment, KEY));
   assert.equal(client.find(ConfigMap, KEY), undefined);
+});
+
+test('the Corefile of an earlier release gets the settings that its nodes had built in, but only once', async (t) => {
+  const short =
+    '.:53 {\n  kubernetes cluster.local in-addr.arpa ip6.arpa\n  forward . /etc/resolv.conf\n  cache 30\n}\n';
+  const edited = short.replace('cache', 'hosts {\n192.0.2.9 a.test # mine\n}\nlog . "{name} {type}"\ncache');
+  const own = defaultCorefile('cluster.local').replace('ttl 30', 'ttl 5');
+  const writtenOut = `.:53 {
+    kubernetes cluster.local in-addr.arpa ip6.arpa {
+        pods insecure
+        fallthrough in-addr.arpa ip6.arpa
+    }
+    forward . /etc/resolv.conf
+    hosts {
+        192.0.2.9 a.test
+        fallthrough
+    }
+    log . "{name} {type}"
+    cache 30 {
+        disable success cluster.local
+        disable denial cluster.local
+    }
+    loadbalance
+    prometheus :9153
+}
+`;
+  const { client, quiet } = await start(t);
+  const store = async (Corefile: string, isOld: boolean) => {
+    client.mutate(ConfigMap, KEY, (map) => void (map.data = { Corefile }));
+    client.mutate(Service, 'kube-system/kube-dns', ({ metadata }) => {
+      metadata.annotations = isOld ? {} : { ...metadata.annotations, touched: 'true' };
+    });
+    await quiet();
+    return client.find(ConfigMap, KEY)?.data;
+  };
+
+  assert.deepEqual(await store(short, true), { Corefile: defaultCorefile('cluster.local') });
+  assert.deepEqual(await store(edited, true), { Corefile: writtenOut, 'Corefile.original': edited });
+  for (const Corefile of [writtenOut, own]) assert.deepEqual(await store(Corefile, true), { Corefile });
+  assert.deepEqual(await store(short, false), { Corefile: short });
 });

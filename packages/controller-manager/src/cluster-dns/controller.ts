@@ -1,7 +1,8 @@
 /**
  * Cluster DNS controller — maintains the Service kube-system/kube-dns and its endpoints, and the Deployment coredns. In
  * kubelab, DNS runs on every node, so the endpoints and the replicas are nodes.
- * Reads: nodes, the Deployment, and the kube-dns Service, Endpoints and EndpointSlices (cache). Writes: those objects.
+ * Reads: nodes, the Deployment, and the kube-dns Service, Endpoints and EndpointSlices (cache), and the Corefile (live).
+ * Writes: those objects.
  * Invariants
  *   DNS-1  endpoints are exactly the InternalIPs of the Ready nodes
  *   DNS-3  a server counts as updated only when it has reported the latest restart itself
@@ -11,6 +12,7 @@ import {
   Deployment,
   Endpoints,
   EndpointSlice,
+  ignoring,
   newControllerRef,
   Node,
   semanticEqual,
@@ -25,6 +27,7 @@ import type { Cached } from '../shared/objects.ts';
 import { onAny } from '../shared/watching.ts';
 import { ifFree } from '../shared/writes.ts';
 import { dnsDeployment, dnsStatus, hasIgnoredEdit } from './deployment.ts';
+import { MIGRATED, migratedCorefile } from './migrations.ts';
 import { corefile, dnsEndpoints, dnsService, dnsSubsets, NAME, NAMESPACE } from './plan.ts';
 
 const KEY = `${NAMESPACE}/${NAME}`;
@@ -99,9 +102,12 @@ export function clusterDnsController(
       const servers = dnsEndpoints(nodes.list(), ipFamilyOf(clusterIp)).flatMap(
         ({ nodeName }) => nodeName ?? [],
       );
-      if (servers.length > 0 && service.metadata.annotations?.[INSTALLED] === undefined)
-        await install(service, servers.length);
+      const marks = service.metadata.annotations ?? {};
+      const mustInstall = servers.length > 0 && marks[INSTALLED] === undefined;
+      if (mustInstall) await install(service, servers.length);
       await writeDeployment(servers);
+      // This is last, so that a ConfigMap that cannot be changed blocks nothing. `install` causes another reconcile.
+      if (!mustInstall && marks[MIGRATED] === undefined) await migrate(service);
       return done;
     },
   };
@@ -114,6 +120,17 @@ export function clusterDnsController(
     const service = await ifFree(() => client.create(Service, dnsService(addresses)));
     if (service !== undefined) await ifFree(() => client.create(ConfigMap, corefile(clusterDomain)));
     return service;
+  }
+
+  async function migrate(service: Cached<Service>): Promise<void> {
+    const found = await client.get(ConfigMap, COREDNS).catch(ignoring('NotFound'));
+    if (found?.data !== undefined) {
+      const data = migratedCorefile(found.data, clusterDomain);
+      if (data !== found.data) await client.update(ConfigMap, { ...found, data });
+    }
+
+    const annotations = { ...service.metadata.annotations, [MIGRATED]: 'true' };
+    await client.update(Service, { ...service, metadata: { ...service.metadata, annotations } });
   }
 
   /** Creates the Deployment. Also gives the metrics port to a Service that an earlier version has created. */

@@ -5,6 +5,7 @@ import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 import { compareText } from '@kubelab/component-base/text';
 import { canonicalAddress } from '../shared/endpoint-address.ts';
 import type { Cached } from '../shared/objects.ts';
+import { MIGRATED } from './migrations.ts';
 
 export const NAMESPACE = 'kube-system';
 export const NAME = 'kube-dns';
@@ -21,8 +22,9 @@ export function dnsService(clusterIPs: readonly string[]): NewObject<Service> {
   const both =
     clusterIPs.length > 1 ? { clusterIPs: [...clusterIPs], ipFamilyPolicy: 'PreferDualStack' } : {};
   const ports = DNS_PORTS.map((port) => ({ ...port, targetPort: port.port }));
+  const annotations = { ...DNS_SCRAPE_ANNOTATIONS, [MIGRATED]: 'true' };
   return {
-    metadata: { namespace: NAMESPACE, name: NAME, labels: LABELS, annotations: DNS_SCRAPE_ANNOTATIONS },
+    metadata: { namespace: NAMESPACE, name: NAME, labels: LABELS, annotations },
     spec: { type: 'ClusterIP', clusterIP: clusterIPs[0], ...both, ports },
   };
 }

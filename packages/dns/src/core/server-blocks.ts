@@ -31,27 +31,6 @@ export function serverBlocks(blocks: readonly Line[]): ServerBlock[] {
   return servers;
 }
 
-/**
- * Completes the short Corefile of a lab from kubelab 0.4 or earlier, which is recognized by a `kubernetes` plugin
- * without options. The nodes of such labs had these settings built in.
- */
-export function withFormerDefaults(server: Line): Line {
-  const kubernetes = server.block.find(({ words }) => words[0] === 'kubernetes');
-  if (kubernetes === undefined || kubernetes.block.length > 0) return server;
-  const line = (...words: string[]): Line => ({ number: server.number, words, block: [] });
-  const zones = kubernetes.words.slice(1).filter((zone) => !zone.endsWith('.arpa'));
-  const options = new Map([
-    ['kubernetes', [line('pods', 'insecure'), line('fallthrough', 'in-addr.arpa', 'ip6.arpa')]],
-    ['hosts', [line('fallthrough')]],
-    ['cache', ['success', 'denial'].map((kind) => line('disable', kind, ...zones))],
-  ]);
-  const block = server.block.map((each) => ({
-    ...each,
-    block: [...each.block, ...(options.get(each.words[0] ?? '') ?? [])],
-  }));
-  return { ...server, block: [...block, line('loadbalance'), line('prometheus', ':9153')] };
-}
-
 /** Returns the arguments of each occurrence of a plugin's option. */
 export function optionsOf(plugin: Line | undefined, name: string): (readonly string[])[] {
   return plugin?.block.filter(({ words }) => words[0] === name).map(({ words }) => words.slice(1)) ?? [];

@@ -19,8 +19,6 @@ import type { NodeSettings } from './settings.ts';
 import { PROGRAM_NAMES } from './upstream.ts';
 
 export const CONTROL_PLANE_ROLE = 'node-role.kubernetes.io/control-plane';
-/** The image is empty, because programs and libraries are mounted from the machine. */
-export const MEMBER_IMAGE = 'kubelab/member:1';
 
 const COMPONENTS: Readonly<Partial<Record<MemberKind, string>>> = PROGRAM_NAMES;
 
@@ -51,12 +49,12 @@ export function componentOf(kind: MemberKind): string {
 }
 
 /**
- * Returns the image name for a control plane pod. The image itself contains no files. With kubeadm's layout, the name is kubeadm's,
- * because administrators expect to read and edit it in the manifest. The tag has a suffix, so that other pods still get the real image.
+ * Returns the image name for a control plane pod. The image itself contains no files. The name is kubeadm's, because
+ * administrators expect to read and edit it in the manifest. The tag has a suffix, so that other pods still get the real image.
  */
-export function memberImage({ layout }: Pick<LabPlan, 'layout'>, kind: MemberKind): string {
+export function memberImage(kind: MemberKind): string {
   const tag = kind === 'etcd' ? '3.5.21-0' : KUBERNETES_VERSION.replace(/\+.*/, '');
-  return layout === 'kubeadm' ? `registry.k8s.io/${componentOf(kind)}:${tag}-kubelab` : MEMBER_IMAGE;
+  return `registry.k8s.io/${componentOf(kind)}:${tag}-kubelab`;
 }
 
 /** Returns the name of a member's static pod. The first member of each kind on a node gets the name that kubeadm uses. */
@@ -66,7 +64,7 @@ export function manifestName(plan: Pick<LabPlan, 'members'>, member: MemberPlan)
   return first === undefined || first.name === member.name ? component : `${component}-${member.index}`;
 }
 
-/** Returns every file name that the manifests of these members can have. */
+/** Returns every file name that the manifests of these members can have, even if the lab is not migrated yet. */
 export function possibleManifests(members: readonly string[]): string[] {
   return members.flatMap((name) => {
     const [, kind = '', suffix = ''] = /^(.*)(-\d+)$/.exec(name) ?? [];
@@ -75,8 +73,8 @@ export function possibleManifests(members: readonly string[]): string[] {
   });
 }
 
-export function manifestFile(plan: Pick<LabPlan, 'members' | 'layout'>, member: MemberPlan): string {
-  return `${manifestName(plan, member)}.${plan.layout === 'kubeadm' ? 'yaml' : 'json'}`;
+export function manifestFile(plan: Pick<LabPlan, 'members'>, member: MemberPlan): string {
+  return `${manifestName(plan, member)}.yaml`;
 }
 
 /**
@@ -106,7 +104,7 @@ export interface HostVolume {
 
 export interface MemberProgram {
   readonly command: readonly string[];
-  readonly env?: readonly object[] | undefined;
+  readonly env: readonly object[];
   /** The container's probes and their port. */
   readonly probes?: object;
   readonly volumes: readonly HostVolume[];
@@ -179,10 +177,10 @@ export function memberManifest(plan: LabPlan, member: MemberPlan, program: Membe
       containers: [
         {
           name: component,
-          image: memberImage(plan, member.kind),
+          image: memberImage(member.kind),
           imagePullPolicy: 'IfNotPresent',
           command: program.command,
-          ...(program.env === undefined ? {} : { env: program.env }),
+          env: program.env,
           ...program.probes,
           resources: { requests },
           volumeMounts: program.volumes.map(({ name, path, mountPath = path, isWritable = false }) => ({

@@ -4,7 +4,6 @@
  */
 import { oncePer, UsageError } from '@kubelab/component-base';
 import type { Gap } from './gaps.ts';
-import { isLessonLab } from './node-names.ts';
 import {
   type DriverName,
   type JoinedLab,
@@ -148,8 +147,6 @@ interface PresetCapabilities {
   readonly suggestsPresets: boolean;
   /** Whether `kubelab minikube` finds the lab. The name of its profile is the plan's `context`. */
   readonly isMinikubeProfile: boolean;
-  /** Whether the lab was created for lessons, which reset it and run other people's scripts in it. */
-  readonly isForLessons: boolean;
 }
 
 export interface LabDescription extends DriverCapabilities, PresetCapabilities, RequiredCapabilities {
@@ -237,8 +234,8 @@ function resolve(plan: LabPlan): LabDescription {
     gaps: plan.gaps ?? [],
     cluster: plan.joined?.lab ?? plan.name,
     label: managesMembers ? plan.driver : 'compose',
-    runtime: driver.hasContainers ? (plan.runtime ?? 'docker') : 'hollow',
-    hasCri: driver.hasContainers && (plan.runtime ?? 'docker') !== 'docker',
+    runtime: driver.hasContainers ? plan.runtime : 'hollow',
+    hasCri: driver.hasContainers && plan.runtime !== 'docker',
     hasBuiltInCni: driver.hasPodNetwork && plan.cni !== 'none',
     hasSystemd: plan.init === 'systemd',
     hasControlPlane,
@@ -273,7 +270,6 @@ function presetCapabilities(plan: LabPlan): PresetCapabilities {
     getsNodeTools: isLikeKubeadm,
     suggestsPresets: !isLikeKubeadm,
     isMinikubeProfile: storageProvisioner === 'k8s.io/minikube-hostpath' && context !== undefined,
-    isForLessons: isLessonLab(plan),
   };
 }
 

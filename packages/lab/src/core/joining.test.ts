@@ -7,6 +7,7 @@ import { memberCommand } from './member-command.ts';
 const joined: JoinedLab = {
   lab: 'school',
   driver: 'netns',
+  runtime: 'docker',
   timings: 'lab',
   memberCidr: '10.89.7.0/24',
   clusterCidr: '10.244.0.0/16',

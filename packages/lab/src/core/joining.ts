@@ -92,6 +92,7 @@ export function planJoined(
     ...nodeEnvironmentOf(joined),
     name: node.folderName,
     driver: node.driver,
+    isForLessons: false,
     joined,
     members: [member],
   };

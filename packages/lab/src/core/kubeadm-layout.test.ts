@@ -85,13 +85,6 @@ test("control plane pods use Killercoda's smaller CPU requests in labs for lesso
   assert.deepEqual(requests({ ...plan, members }, 'controlplane'), small);
 });
 
-test('a lab from an earlier version is not switched to the kubeadm layout when nodes are added', () => {
-  const request = { ...SMALL_LAB, controlPlanePods: true };
-  const { layout, ...earlier } = testPlan(request);
-  assert.equal(layout, 'kubeadm');
-  assert.equal(extendPlan(earlier, { ...request, nodes: 2 }, testAllocator()).layout, undefined);
-});
-
 test("only a lab with systemd has kubeadm's probes and no default StorageClass", () => {
   const plain = testPlan({ controlPlanePods: true, driver: 'docker' });
   const systemd = testPlan({ controlPlanePods: true, driver: 'docker', init: 'systemd' });

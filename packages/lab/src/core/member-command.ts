@@ -305,7 +305,7 @@ function addonsFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
 
 /** Returns the flags for the controllers that exist only in kubelab. */
 function addonSettings(plan: LabPlan) {
-  const { hasPodNetwork, hasBuiltInRoles, hasDefaultStorageClass, canShowDnsDeployment } = describeLab(plan);
+  const { hasPodNetwork, hasDefaultStorageClass, canShowDnsDeployment } = describeLab(plan);
   return {
     // A kubeadm cluster has no default class, so a claim without a class binds to a volume that the administrator has created.
     'default-storage-class': hasDefaultStorageClass ? undefined : false,
@@ -321,9 +321,7 @@ function addonSettings(plan: LabPlan) {
     'load-balancer-range': balancerRanges(plan),
     'load-balancer-hostname': plan.loadBalancerHostname,
     'gateway-api': hasPodNetwork && hasAddon(plan, 'gateway-api') ? true : undefined,
-    // An older lab needs this too if it runs upstream's API server, which grants the controllers'
-    // permissions only to their service accounts.
-    'use-service-account-credentials': plan.hasControllerAccounts ?? (hasBuiltInRoles ? undefined : true),
+    'use-service-account-credentials': true,
   };
 }
 
@@ -478,7 +476,7 @@ export function dashboardFlags(plan: LabPlan, member: MemberPlan, { config, data
     'client-certificate': `${config}/pki/dashboard.crt`,
     'client-key': `${config}/pki/dashboard.key`,
     control: controlUrl(plan, member),
-    // In a container, `images/member.sh` sets this, because Compose may run an older image without the flag.
+    // In a container, `images/member.sh` sets this.
     'data-dir': describeMember(plan, member).runsAs === 'process' ? data : undefined,
     'published-web-ports': publishedWebPorts(plan),
     ...metricsPort(plan, member),

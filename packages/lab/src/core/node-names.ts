@@ -1,7 +1,7 @@
 /**
  * Pure functions that define the valid node names. Names are restricted because folders, containers and certificates are named after nodes.
  */
-import { type LabPlan, LESSON_NODES, MEMBER_KINDS } from './plan.ts';
+import { LESSON_NODES, MEMBER_KINDS } from './plan.ts';
 
 /** The maximum length of a node name, which is also used as a host name and as a label value. */
 export const NODE_NAME_MAX = 63;
@@ -53,9 +53,4 @@ export function nextNodeName(prefix: string, names: readonly string[], first: nu
     .filter((name) => name.startsWith(prefix) && /^\d+$/.test(name.slice(prefix.length)))
     .map((name) => Number(name.slice(prefix.length)));
   return prefix + String(numbers.length === 0 ? first : Math.max(...numbers) + 1).padStart(2, '0');
-}
-
-/** Reports whether the lab was created for lessons, which reset it and run other people's scripts in it. */
-export function isLessonLab({ members, isNotForLessons }: LabPlan): boolean {
-  return isNotForLessons !== true && members.some(({ name }) => name === LESSON_NODES[0]);
 }

@@ -4,7 +4,7 @@ import { addressAt, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import type { AddonPods } from './addon-pods.ts';
 import type { Gap } from './gaps.ts';
 import type { KindAddons } from './kind-addons.ts';
-import type { DriverName, KeptSettings, NodeSettings, Timings } from './settings.ts';
+import type { DriverName, KeptSettings, NodeRuntime, NodeSettings, Timings } from './settings.ts';
 import type { PassedSettings } from './up-settings.ts';
 import type { PartChoices } from './upstream.ts';
 
@@ -57,8 +57,9 @@ export interface LabPlan extends LabBasics, PartChoices, AddonPods {
   readonly nameOnMachine?: string | undefined;
   /** True if the nodes are hollow only because no other driver worked when the lab was created. */
   readonly isFallback?: boolean | undefined;
-  /** True if `up` created the lab, although its nodes have the names that those of a lab for lessons have. */
-  readonly isNotForLessons?: true | undefined;
+  /** True if the lab was created for lessons, which reset it and run other people's scripts in it. */
+  readonly isForLessons: boolean;
+  readonly runtime: NodeRuntime;
   /** The kernel features that the machine lacked when the lab was created. */
   readonly gaps?: readonly Gap[] | undefined;
   /** The members' network, `10.89.N.0/24`. Not used by `hollow`. */
@@ -68,10 +69,8 @@ export interface LabPlan extends LabBasics, PartChoices, AddonPods {
   readonly serviceCidr: string;
   readonly dnsIp: string;
   readonly clusterDomain: string;
-  /** Set if the control-plane nodes use kubeadm's file layout. Labs from earlier versions use JSON static pod manifests instead. */
+  /** Set if the control plane runs as static pods, with kubeadm's files. */
   readonly layout?: 'kubeadm' | undefined;
-  /** Set if each controller acts as its own service account. In labs from earlier versions, they are one user. */
-  readonly hasControllerAccounts?: true | undefined;
   /** Present if the user installs the CNI plugin. */
   readonly cni?: 'none' | undefined;
   /** Set if systemd runs as PID 1 on each node. */

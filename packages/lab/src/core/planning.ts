@@ -40,6 +40,7 @@ export interface LabRequest extends LabBasics, Omit<RequestSettings, keyof LabBa
   readonly parts?: PartChoices | undefined;
   /** True for a temporary lab, which takes no well-known ports. */
   readonly isForTests?: boolean | undefined;
+  readonly isForLessons?: boolean | undefined;
 }
 
 /** Provides free ports and networks on this machine. No two calls return the same value. */
@@ -107,7 +108,8 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
     nodeCpu: request.nodeCpu,
     nodeMemory: request.nodeMemory,
     ...(request.controlPlanePods === true ? { layout: 'kubeadm' } : {}),
-    hasControllerAccounts: true,
+    runtime: request.runtime ?? 'docker',
+    isForLessons: request.isForLessons === true,
     ...chooseAddonPods(request),
     members: [],
   };

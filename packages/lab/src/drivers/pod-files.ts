@@ -11,7 +11,7 @@ import {
   kubeadmServer,
   kubeadmVolumes,
 } from '../core/kubeadm-layout.ts';
-import { memberCommand, type MemberPaths } from '../core/member-command.ts';
+import type { MemberPaths } from '../core/member-command.ts';
 import type { MemberPlan } from '../core/plan.ts';
 import { writeEmptyImage } from '../images/empty-image.ts';
 import type { DriverLab } from './driver.ts';
@@ -35,36 +35,11 @@ const PATH = '/usr/local/bin:/usr/bin:/bin';
 const HOST_IP = { name: 'HOST_IP', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } };
 
 export async function podFiles(lab: DriverLab, member: MemberPlan, program: PodProgram): Promise<PodFiles> {
-  if (lab.plan.layout === 'kubeadm') return kubeadmPodFiles(lab, member, program);
-  const { paths, folders, variables } = program;
-  const words = memberCommand(lab.plan, member, paths);
-  // An API server without a fixed address advertises `$(HOST_IP)`. A node in a container has several addresses, and only the kubelet knows
-  // which one the cluster uses.
-  const hasAddress = member.address !== undefined;
-  if (member.kind === 'apiserver' && !hasAddress) words.push('--advertise-address=$(HOST_IP)');
-  const env = Object.entries({ PATH, ...variables }).map(([name, value]) => ({
-    name,
-    value,
-  }));
-  const data = member.kind === 'etcd' || hasAddress ? [paths.data] : [];
-  const manifest = memberManifest(lab.plan, member, {
-    command: program.command(words, program.node),
-    env: hasAddress ? undefined : [HOST_IP, ...env],
-    volumes: [...new Set([...folders, paths.config, ...data])].map((path, i) => ({
-      name: `v${i}`,
-      path,
-      isWritable: path === paths.data,
-    })),
-  });
-  return { manifest: `${JSON.stringify(manifest, undefined, 2)}\n` };
-}
-
-async function kubeadmPodFiles(lab: DriverLab, member: MemberPlan, program: PodProgram): Promise<PodFiles> {
   const { plan, folder } = lab;
   const { paths, folders } = program;
   const started = kubeadmCommand(plan, member, paths);
   await writeLauncher(lab, member, program, started);
-  await writeEmptyImage(folder.images, memberImage(plan, member.kind));
+  await writeEmptyImage(folder.images, memberImage(member.kind));
   const own = [...new Set([...folders, paths.config])].map((path, i) => ({ name: `kubelab-${i}`, path }));
   const needsAddress = started.command.some((word) => word.includes('$(HOST_IP)'));
   const manifest = memberManifest(plan, member, {

@@ -3,14 +3,13 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import type { Pod } from '@kubelab/api';
 import { yaml } from '@kubelab/api/yaml';
 import { must } from '@kubelab/component-base';
 import { ETCD_VERSION } from '@kubelab/etcd-lite';
 import { hostedBy } from '../core/control-plane-pods.ts';
-import { memberCommand } from '../core/member-command.ts';
 import { findMember, type LabPlan } from '../core/plan.ts';
 import { LabFolder } from '../folder/folder.ts';
 import { ensurePki } from '../folder/pki.ts';
@@ -28,8 +27,6 @@ import {
 } from './static-pods.ts';
 
 const KUBEADM = testPlan({ driver: 'docker', controlPlanePods: true });
-/** The plan of a lab that an earlier version created. */
-const EARLIER: LabPlan = { ...KUBEADM, layout: undefined };
 const member = (name: string) => must(findMember(KUBEADM, name));
 
 async function labOf(t: TestContext, plan: LabPlan) {
@@ -43,35 +40,32 @@ async function labOf(t: TestContext, plan: LabPlan) {
   return { lab, path, startAll, read: (file: string) => readFile(path(file), 'utf8') };
 }
 
-for (const [plan, file] of [
-  [EARLIER, 'etcd.json'],
-  [KUBEADM, 'etcd.yaml'],
-] as const)
-  test(`${file} is regenerated unless the user has edited it, and deleting the edited copy undoes the edit`, async (t) => {
-    const { lab, path, read } = await labOf(t, plan);
-    const told = t.mock.method(process.stderr, 'write', () => true);
-    const start = async (manifest: string) => {
-      await placePodFiles(lab, member('etcd-1'), { manifest });
-      return read(`manifests/${file}`);
-    };
-    assert.deepEqual([await start('lab'), await start('newer lab')], ['lab', 'newer lab']);
-    assert.equal(await editedManifest(lab, member('etcd-1')), undefined);
-    await writeFile(path(`manifests/${file}`), 'user');
-    assert.equal(await editedManifest(lab, member('etcd-1')), `/etc/kubernetes/manifests/${file}`);
-    assert.equal(await start('newer lab'), 'user');
-    await moveManifestAway(lab, member('etcd-1'));
-    assert.deepEqual(await readdir(path('manifests')), []);
-    assert.equal(told.mock.callCount(), 0);
-    assert.equal(await start('newest lab'), 'user');
-    assert.match(String(told.mock.calls[0]?.arguments[0]), /etcd-1 has a modified manifest/);
-    await rm(path(`manifests/${file}`));
-    assert.equal(await start('newest lab'), 'newest lab');
-    // Simulate a reset, which restores a manifest that kubelab generated earlier.
-    await writeFile(path(`manifests/${file}`), 'lab');
-    assert.equal(await start('newest lab'), 'newest lab');
-    await writeFile(path(file), "the user's backup");
-    assert.deepEqual([await start('newest lab'), await read(file)], ['newest lab', "the user's backup"]);
-  });
+test('a manifest is regenerated unless the user has edited it, and deleting the edited copy undoes the edit', async (t) => {
+  const file = 'etcd.yaml';
+  const { lab, path, read } = await labOf(t, KUBEADM);
+  const told = t.mock.method(process.stderr, 'write', () => true);
+  const start = async (manifest: string) => {
+    await placePodFiles(lab, member('etcd-1'), { manifest });
+    return read(`manifests/${file}`);
+  };
+  assert.deepEqual([await start('lab'), await start('newer lab')], ['lab', 'newer lab']);
+  assert.equal(await editedManifest(lab, member('etcd-1')), undefined);
+  await writeFile(path(`manifests/${file}`), 'user');
+  assert.equal(await editedManifest(lab, member('etcd-1')), `/etc/kubernetes/manifests/${file}`);
+  assert.equal(await start('newer lab'), 'user');
+  await moveManifestAway(lab, member('etcd-1'));
+  assert.deepEqual(await readdir(path('manifests')), []);
+  assert.equal(told.mock.callCount(), 0);
+  assert.equal(await start('newest lab'), 'user');
+  assert.match(String(told.mock.calls[0]?.arguments[0]), /etcd-1 has a modified manifest/);
+  await rm(path(`manifests/${file}`));
+  assert.equal(await start('newest lab'), 'newest lab');
+  // Simulate a reset, which restores a manifest that kubelab generated earlier.
+  await writeFile(path(`manifests/${file}`), 'lab');
+  assert.equal(await start('newest lab'), 'newest lab');
+  await writeFile(path(file), "the user's backup");
+  assert.deepEqual([await start('newest lab'), await read(file)], ['newest lab', "the user's backup"]);
+});
 
 test('mount points below /etc/kubernetes are created in advance, without changing a file or following a link', async (t) => {
   const { lab, path, read, startAll } = await labOf(t, KUBEADM);
@@ -90,35 +84,6 @@ test('mount points below /etc/kubernetes are created in advance, without changin
   assert.deepEqual([await read('audit/policy.yaml'), await read('manifests/etcd.yaml')], ['', manifest]);
   assert.deepEqual(await readdir(path('policies')), []);
   assert.deepEqual([existsSync(path('link/escaped')), existsSync(path('../outside'))], [false, false]);
-});
-
-test('a lab from an earlier version keeps its JSON manifests and their commands', async (t) => {
-  const { path, read, startAll } = await labOf(t, EARLIER);
-  await startAll();
-  assert.deepEqual(await readdir(path('')), ['manifests']);
-  assert.deepEqual(
-    await readdir(path('manifests')),
-    ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'].map((name) => `${name}.json`),
-  );
-  const { spec } = JSON.parse(await read('manifests/kube-apiserver.json')) as Pod;
-  const config = '/etc/kubelab-members/apiserver-1';
-  assert.deepEqual(spec.containers[0]?.command, [
-    '/bin/sh',
-    '/kubelab/images/member.sh',
-    ...memberCommand(EARLIER, member('apiserver-1'), { config, data: '' }),
-    '--advertise-address=$(HOST_IP)',
-  ]);
-  assert.deepEqual(spec.volumes?.at(-1), { name: 'v6', hostPath: { path: config } });
-});
-
-test('a manifest that an earlier version generated does not count as edited', async (t) => {
-  const { lab, path, read } = await labOf(t, EARLIER);
-  for (const file of [path('manifests/etcd.json'), join(lab.folder.config('etcd-1'), 'manifest.json')]) {
-    await mkdir(dirname(file), { recursive: true });
-    await writeFile(file, 'earlier');
-  }
-  await placePodFiles(lab, member('etcd-1'), { manifest: 'new' });
-  assert.equal(await read('manifests/etcd.json'), 'new');
 });
 
 test("symlinks in a node's folder are not followed when pod files are written from the host", async (t) => {

@@ -6,7 +6,7 @@ import { renameDurably } from '@kubelab/component-base/durable-files';
 import { hasCode, ifMissing } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { ADDON_PROGRAMS, addonImage } from '../core/addon-pods.ts';
-import { controlPlaneNodes, manifestFile, manifestName, MEMBER_IMAGE } from '../core/control-plane-pods.ts';
+import { manifestFile, manifestName } from '../core/control-plane-pods.ts';
 import { describeLab } from '../core/description.ts';
 import type { LabPlan, MemberPlan } from '../core/plan.ts';
 import { writeEmptyImage } from '../images/empty-image.ts';
@@ -19,11 +19,10 @@ const MANIFESTS = 'manifests';
 export const SYSTEM_FOLDERS = ['/usr', '/lib', '/lib64', '/bin', '/etc/ssl'];
 
 /**
- * Adds the images of the static pods and the add-ons to the lab's image store. Nodes fetch them from the image server, because there may be
+ * Adds the images of the add-ons to the lab's image store. Nodes fetch them from the image server, because there may be
  * no registry.
  */
 export async function prepareHosts({ plan, folder }: DriverLab): Promise<void> {
-  if (controlPlaneNodes(plan).size > 0) await writeEmptyImage(folder.images, MEMBER_IMAGE);
   for (const name of plan.addonPods ?? [])
     await writeEmptyImage(folder.images, addonImage(name), ADDON_PROGRAMS[name].path);
 }
@@ -56,9 +55,9 @@ export async function placePodFiles(
 ): Promise<void> {
   using _umask = standardUmask();
   const node = new NodeConfig(lab, member, onNode);
-  const place = async (file: string, text: string, mode: number, earlier?: string) => {
+  const place = async (file: string, text: string, mode: number) => {
     const record = node.recordOf(file);
-    const known = await generatedDigests(record, earlier);
+    const known = await generatedDigests(record);
     const found = await node.read(file);
     const isEdited = found !== undefined && found !== text && !known.includes(digestOf(found));
     if (!isEdited && found !== text) await node.write(file, text, mode);
@@ -76,21 +75,14 @@ export async function placePodFiles(
       await place(file, text, file.endsWith('.crt') ? 0o644 : 0o600);
   const name = manifestFile(lab.plan, member);
   if ((await node.read(`${MANIFESTS}/${name}`)) === undefined) await node.move(name, `${MANIFESTS}/${name}`);
-  const earlier = await earlierManifest(lab, member);
   // Make the manifest world-readable, so that the host's user can still read it after root has edited it on the node. Editors preserve the
   // mode.
-  await place(`${MANIFESTS}/${name}`, manifest, 0o644, earlier);
+  await place(`${MANIFESTS}/${name}`, manifest, 0o644);
   await rm(node.stopMark, { force: true });
 }
 
-async function generatedDigests(record: string, earlier: string | undefined): Promise<string[]> {
-  const recorded = ((await readFile(record, 'utf8').catch(ifMissing)) ?? '').split('\n');
-  return earlier === undefined ? recorded : [...recorded, digestOf(earlier)];
-}
-
-/** Earlier versions of kubelab kept a full copy of the manifest that they had written. */
-function earlierManifest(lab: DriverLab, member: MemberPlan): Promise<string | undefined> {
-  return readFile(join(lab.folder.config(member.name), 'manifest.json'), 'utf8').catch(ifMissing);
+async function generatedDigests(record: string): Promise<string[]> {
+  return ((await readFile(record, 'utf8').catch(ifMissing)) ?? '').split('\n');
 }
 
 /** Returns the path on its node of the member's static pod manifest, if the user has edited it. */
@@ -100,7 +92,7 @@ export async function editedManifest(lab: DriverLab, member: MemberPlan): Promis
   const node = new NodeConfig(lab, member, undefined);
   const file = `${MANIFESTS}/${manifestFile(lab.plan, member)}`;
   const found = await node.read(file);
-  const known = await generatedDigests(node.recordOf(file), await earlierManifest(lab, member));
+  const known = await generatedDigests(node.recordOf(file));
   return found === undefined || known.includes(digestOf(found)) ? undefined : `/etc/kubernetes/${file}`;
 }
 

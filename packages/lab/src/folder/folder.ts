@@ -259,7 +259,8 @@ interface Versions {
 
 function parseState(text: string): LabState | undefined {
   const state = attempt(() => JSON.parse(text) as Partial<LabState> | null);
-  if (state?.version !== 1 || !state.plan || !Array.isArray(state.down)) return undefined;
+  if (state?.version !== 1 || !Array.isArray(state.plan?.members) || !Array.isArray(state.down))
+    return undefined;
 
   const { migrations = 0 } = state;
   return { ...(state as LabState), migrations, plan: migratePlan(state.plan, migrations) };

@@ -42,13 +42,12 @@ for (const driver of ['hollow', 'netns', 'docker'] as const)
 
     const [state, concurrent] = await Promise.all([readMigrated(folder), readMigrated(folder)]);
     assert.deepEqual(concurrent, state);
-    assert.partialDeepStrictEqual(state, { plan: old, down: ['node-1'], migrations: MIGRATIONS.length });
+    assert.partialDeepStrictEqual(state, { plan: old, down: ['node-1'] });
     for (const [at, { ports }] of state?.plan.members.entries() ?? [])
       assert.deepEqual(Object.keys(ports), Object.keys(current.members[at]?.ports ?? {}));
     const published = state?.plan.members.flatMap((member) => Object.values(member.published)) ?? [];
     assert.equal(new Set(published).size, published.length);
 
-    await folder.update((latest) => ({ ...latest, migrations: 0 }));
     assert.deepEqual(await readMigrated(folder), state);
   });
 
@@ -63,6 +62,19 @@ test("a kind cluster's extras become add-ons when its plan is read, unless the u
     names.map((name) => hasAddon(plan, name)),
     [true, true, false, false],
   );
+});
+
+test('a plan gets its runtime and its purpose when it is read, and keeps those that it has', async (t) => {
+  const { runtime: _, isForLessons: __, ...old } = testPlan({ nodeSettings: [{ name: 'controlplane' }] });
+  for (const [fields, runtime, isForLessons] of [
+    [{}, 'docker', true],
+    [{ members: testPlan().members }, 'docker', false],
+    [{ isNotForLessons: true, runtime: 'crio' }, 'crio', false],
+    [{ isForLessons: false }, 'docker', false],
+  ] as const) {
+    const state = await (await stored(t, { plan: { ...old, ...fields } })).read();
+    assert.partialDeepStrictEqual(state?.plan, { runtime, isForLessons });
+  }
 });
 
 test('a new lab needs no migration, and an existing one keeps its count', async (t) => {

@@ -6,8 +6,8 @@ import type { LabFolder, LabState } from './folder.ts';
 import { takeBriefLock } from './locks.ts';
 
 /**
- * Reads the lab's state, after applying and storing the migrations that it has not had. Returns undefined if
- * the folder has no state, as with Compose.
+ * Reads the lab's state, after applying and storing the changes of the plan that it has not had. Returns
+ * undefined if the folder has no state, as with Compose. The steps count as done only after `migrateFiles`.
  */
 export async function readMigrated(folder: LabFolder): Promise<LabState | undefined> {
   const found = await folder.read();
@@ -19,10 +19,6 @@ export async function readMigrated(folder: LabFolder): Promise<LabState | undefi
   const claim: ClaimPorts = (change) => claimPlan(folder, plan, requestOf(plan, plan.name), change);
   for (const { onStart } of MIGRATIONS.slice(state.migrations)) plan = (await onStart?.(plan, claim)) ?? plan;
 
-  return await folder.update((latest) => ({
-    ...latest,
-    // Another command may have changed the plan in the meantime.
-    ...(plan !== state.plan && { plan }),
-    migrations: MIGRATIONS.length,
-  }));
+  // Another command may have changed the plan in the meantime.
+  return plan === state.plan ? state : await folder.update((latest) => ({ ...latest, plan }));
 }

@@ -1,10 +1,19 @@
 import type { LabPlan } from '../core/plan.ts';
+import { jsonManifests } from './json-manifests.ts';
 import { kindExtras } from './kind-extras.ts';
+import { madeFolders } from './made-folders.ts';
 import type { Migration } from './migration.ts';
 import { missingPorts } from './missing-ports.ts';
+import { purposeAndRuntime } from './purpose-and-runtime.ts';
 
 /** `lab.json` records how many of these steps a lab has had, so only ever append to the list. */
-export const MIGRATIONS: readonly Migration[] = [kindExtras, missingPorts];
+export const MIGRATIONS: readonly Migration[] = [
+  kindExtras,
+  missingPorts,
+  purposeAndRuntime,
+  madeFolders,
+  jsonManifests,
+];
 
 /** Applies the pure steps after the first `applied` ones to a stored plan. */
 export function migratePlan(stored: LabPlan, applied = 0): LabPlan {

@@ -42,6 +42,7 @@ function rulesByOwnController(): Record<string, PolicyRule[]> {
     'cluster-dns-controller': [
       allow('create').of('', 'services configmaps endpoints endpoints/restricted'),
       allow('update').of('', 'endpoints services services/finalizers', 'kube-dns'),
+      allow('get update').of('', 'configmaps', 'coredns'),
       allow('create').of('apps', 'deployments'),
       allow('update').of('apps', 'deployments deployments/status', 'coredns'),
       allow('create update').of('discovery.k8s.io', 'endpointslices'),

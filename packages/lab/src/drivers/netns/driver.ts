@@ -1,14 +1,15 @@
 import { Resolver } from 'node:dns/promises';
-import { readdir, readFile, readlink, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { expecting, harmless, ifMissing, must } from '@kubelab/component-base';
+import { expecting, ifMissing, must } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { hasIpv6, memberCidrIpv6 } from '../../core/ip-family.ts';
 import { KUBELET_DIR } from '../../core/mounts.ts';
 import { findMember, type LabPlan, type MemberPlan, machineName, membersOf } from '../../core/plan.ts';
 import { nameOf, otherClaims } from '../../folder/claims.ts';
 import { requireFreeSubnet } from '../../folder/subnets.ts';
+import { removeMadeFolders } from '../../migrations/made-folders.ts';
 import { removeCgroup } from '../../processes/cgroups.ts';
 import { ensureAll, failingWith, NOT_INSTALLED, run, tryRun } from '../../run.ts';
 import { DOCKER_SOCKET, type DriverLab, type MemberStatus } from '../driver.ts';
@@ -130,7 +131,7 @@ export class NetnsDriver extends ProcessDriver {
     await killRemainingProcesses(namespace);
     removeCgroup(nodeCgroup(lab, member));
     await deleteNamespace(namespace);
-    await removeMadeFolders(lab, member);
+    await removeMadeFolders(lab.folder.data(member.name));
     await detachLoopDevices(lab, member);
     await super.discard(lab, member);
   }
@@ -232,7 +233,7 @@ export class NetnsDriver extends ProcessDriver {
     if (await isOfOtherLab(plan)) return;
     for (const node of membersOf(plan, 'node')) {
       await killRemainingProcesses(nodeNamespace(plan, node));
-      await removeMadeFolders(lab, node);
+      await removeMadeFolders(lab.folder.data(node.name));
       await detachLoopDevices(lab, node);
       removeCgroup(nodeCgroup(lab, node));
     }
@@ -338,37 +339,6 @@ async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void
     if (file.startsWith(`${data}/`) || found.some((each) => String(each?.ino) === inode))
       await run(['losetup', '--detach', device]).catch(failingWith(/No such (device|file)/));
   }
-}
-
-/** Removes the mount points that the nodes of earlier kubelab versions left on the host. Folders that are in use or not empty are kept. */
-async function removeMadeFolders(lab: DriverLab, node: MemberPlan): Promise<void> {
-  const list =
-    (await readFile(join(lab.folder.data(node.name), 'made-folders'), 'utf8').catch(ifMissing)) ?? '';
-  for (const line of list.split('\n').filter(Boolean)) {
-    const [top = '', lowest = ''] = line.split('\t');
-    for (let path = lowest; path.length >= top.length; path = dirname(path)) {
-      // Keep a folder that another node has mounted, because removing it would break that mount.
-      if (await isMounted(path)) break;
-      await rmdir(path).catch(harmless('the folder is kept, and therefore so are its parents'));
-    }
-  }
-}
-
-/** Reports whether the path is mounted in any process's mount namespace, such as another node's. */
-async function isMounted(path: string): Promise<boolean> {
-  const seen = new Set<string>();
-  for (const pid of await readdir('/proc')) {
-    if (!/^\d+$/.test(pid)) continue;
-    // The process may have exited.
-    const namespace =
-      (await readlink(`/proc/${pid}/ns/mnt`).catch(expecting('ENOENT', 'ESRCH', 'EACCES', 'EPERM'))) ?? '';
-    if (namespace === '' || seen.has(namespace)) continue;
-    seen.add(namespace);
-    const mounts =
-      (await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(expecting('ENOENT', 'ESRCH', 'EINVAL'))) ?? '';
-    if (mounts.split('\n').some((line) => line.split(' ')[4] === path)) return true;
-  }
-  return false;
 }
 
 async function deleteNamespace(name: string): Promise<void> {

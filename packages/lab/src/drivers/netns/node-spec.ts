@@ -3,7 +3,6 @@ import { HOST_NAMES } from '@kubelab/component-base/host-address';
 import { controlPlaneNodes } from '../../core/control-plane-pods.ts';
 import { memberCommand } from '../../core/member-command.ts';
 import { hostPathOf } from '../../core/mounts.ts';
-import { isLessonLab } from '../../core/node-names.ts';
 import { machineName, type MemberPlan } from '../../core/plan.ts';
 import type { ProcessSpec } from '../../processes/process-manager.ts';
 import { kubelabCommand } from '../../self.ts';
@@ -54,7 +53,7 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
     args: [...start, entry.command, ...entry.args],
     env: {
       ...(hasOwnCgroups && { KUBELAB_OWN_CGROUPS: 'yes' }),
-      KUBELAB_FOR_LESSONS: isLessonLab(plan) ? 'yes' : '',
+      KUBELAB_FOR_LESSONS: plan.isForLessons ? 'yes' : '',
       KUBELAB_HOST_NAMES: HOST_NAMES.join(' '),
       KUBELAB_MOUNTS: (node.node?.mounts ?? []).map((mount) => hostPathOf(mount, folder.path)).join('\n'),
       KUBELAB_BUNDLES:
