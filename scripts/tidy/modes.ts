@@ -9,7 +9,7 @@ const LAB_PACKAGES = ['lab', 'supervisor', 'node', 'images', 'cli', 'learn', 'da
  */
 const RESOLVERS = [
   /^packages\/lab\/src\/core\/(description|planning|shared-processes|upstream|control-plane-pods)\.ts$/,
-  /^packages\/lab\/src\/(drivers|in-container|compose)\//,
+  /^packages\/lab\/src\/(drivers|in-container|compose|migrations)\//,
   /^packages\/cli\/src\/up\/(request|choose-driver|choose-parts|choose-runtime)\.ts$/,
   /^packages\/cli\/src\/kind\/core\/cluster-config\.ts$/,
 ];
