@@ -34,11 +34,9 @@ const HSTS = { 'strict-transport-security': 'max-age=31536000; includeSubDomains
 /** Returns the headers that an Ingress adds to every response, including the controller's own. */
 export function routeHeaders({ route: { options }, facts, listener }: Exchange): Record<string, string> {
   const { cors, isNginx = false, responseHeaders } = options;
-  // A browser would remember HSTS for all other programs on the user's machine.
-  const isStrict = isNginx && listener.isTls && !/(^|\.)localhost$/.test(facts.host);
   return {
     ...(cors && (isNginx ? nginxCorsHeaders(cors, facts) : corsHeaders(cors, facts, false))),
-    ...(isStrict ? HSTS : {}),
+    ...(isNginx && listener.isTls ? HSTS : {}),
     ...responseHeaders,
   };
 }
@@ -81,7 +79,9 @@ function answerBeforeAccess(exchange: Exchange, publishedPorts: PublishedPorts |
   const { request, response, route, facts, listener } = exchange;
   const { cors, isNginx = false, redirectsToTls, dropsSlash, redirect: rule } = route.options;
 
-  if (isNginx && isTooLarge(exchange)) {
+  if (isNginx && route.options.access?.isClosed === true) {
+    say(response, 503, '503 Service Temporarily Unavailable');
+  } else if (isNginx && isTooLarge(exchange)) {
     say(response, 413, '413 Request Entity Too Large');
   } else if (isNginx && facts.method === 'OPTIONS' && cors && nginxCorsHeaders(cors, facts)) {
     writeHead(response, 204, {});

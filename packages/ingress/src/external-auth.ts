@@ -17,6 +17,9 @@ export interface ExternalAuthDeps {
   readonly forwarder: Forwarder;
 }
 
+/** ingress-nginx does not send these headers to the authentication server. */
+const ONLY_FOR_BACKENDS = /^x-(forwarded-(host|port|proto|scheme)|scheme)$/;
+
 /** Returns the server's response without its body, or undefined if there is none. */
 export async function askAuthServer(
   auth: ExternalAuthentication,
@@ -32,8 +35,11 @@ export async function askAuthServer(
   const server = serverAt(url, text, auth, route.options, deps.table());
   if (server === undefined) return undefined;
 
+  const forBackend = Object.entries(headersFor(request, route, listener));
   const headers = {
-    ...headersFor(request, route, listener),
+    ...Object.fromEntries(
+      forBackend.filter(([name]) => !(route.options.isNginx && ONLY_FOR_BACKENDS.test(name))),
+    ),
     host: url.host,
     'x-original-url': `${variables.scheme}://${variables.http_host}${variables.request_uri}`,
     'x-original-method': variables.request_method,

@@ -31,6 +31,7 @@ export interface Answer {
 }
 
 const IDLE_CONNECTION_MS = 15_000;
+const NGINX_TRIES = 3;
 
 /** Errors that show that the backend has not started to process the request. */
 const NOT_REACHED = new Set([
@@ -69,8 +70,16 @@ export class Forwarder {
 
   /** Tries the targets in order until one responds. Returns undefined if all are unreachable. */
   async send(targets: readonly Target[], outgoing: Outgoing): Promise<Answer | undefined> {
-    for (const target of targets) {
-      const answer = await this.#ask(target, outgoing);
+    const { method, options, length, signal } = outgoing;
+    // nginx also repeats an idempotent request that has failed or timed out.
+    const canRepeat = options.isNginx === true && !length && !/^(POST|PATCH|LOCK)$/.test(method);
+    const tried = options.isNginx === true ? targets.slice(0, NGINX_TRIES) : targets;
+
+    for (const [index, target] of tried.entries()) {
+      const answer = await this.#ask(target, outgoing).catch((error: unknown) => {
+        if (!canRepeat || signal.aborted || index === tried.length - 1) throw error;
+        return undefined;
+      });
       if (answer !== undefined) return answer;
     }
     return undefined;

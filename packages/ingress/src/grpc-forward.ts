@@ -1,5 +1,7 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
   type ClientHttp2Session,
+  type ClientHttp2Stream,
   connect,
   constants,
   type Http2ServerRequest,
@@ -9,15 +11,25 @@ import {
 } from 'node:http2';
 import { harmless } from '@kubelab/component-base/errors';
 import { verified } from './forward.ts';
-import type { BackendTls, Target } from './core/routes.ts';
+import type { BackendTls, RouteOptions, Target } from './core/routes.ts';
 import { CONNECT_TIMEOUT_MS, HTTP2_LIMITS } from './limits.ts';
+import type { Request } from './request-facts.ts';
+import { say } from './responses.ts';
 
 const CONNECTION_HEADERS = new Set(['connection', 'host', 'keep-alive', 'transfer-encoding', 'upgrade']);
 
 /** The gRPC status that tells clients to retry. */
 const UNAVAILABLE = { 'grpc-status': '14', 'grpc-message': 'the backend cannot be reached' } as const;
 
-type Backend = { readonly target: Target; readonly isTls: boolean; readonly tls?: BackendTls | undefined };
+interface Backend {
+  readonly target: Target;
+  readonly isTls: boolean;
+  readonly tls?: BackendTls | undefined;
+  /** If set, a call is cancelled when its backend is silent for too long, or its body is too large. */
+  readonly limits?: Pick<RouteOptions, 'readTimeoutMs' | 'bodyBytesMax'> | undefined;
+}
+
+type ChangeHeaders = (headers: OutgoingHttpHeaders) => OutgoingHttpHeaders;
 
 /** HTTP/2 connections to gRPC backends, one for each backend, shared by all calls. */
 export class GrpcForwarder {
@@ -33,11 +45,9 @@ export class GrpcForwarder {
     request: Http2ServerRequest,
     response: Http2ServerResponse,
     backend: Backend,
-    change: (headers: OutgoingHttpHeaders) => OutgoingHttpHeaders,
+    change: ChangeHeaders,
   ): void {
-    const call = this.#session(backend).request(
-      Object.fromEntries(Object.entries(headers).filter(([name]) => !CONNECTION_HEADERS.has(name))),
-    );
+    const call = this.#call(headers, request, backend);
     // Use the HTTP/2 stream directly, because Node's response object cannot set END_STREAM on the HEADERS frame.
     const { stream } = response;
     const answer = (head: OutgoingHttpHeaders, isEnd: boolean) => {
@@ -62,8 +72,6 @@ export class GrpcForwarder {
       hasTrailers = true;
       response.addTrailers(trailers);
     });
-    request.pipe(call);
-    call.on('error', harmless('a close event follows'));
     const finish = () => {
       request.unpipe(call).resume();
       if (!stream.headersSent)
@@ -81,6 +89,48 @@ export class GrpcForwarder {
     };
     call.once('end', finish).once('close', finish);
     response.once('close', () => call.close(constants.NGHTTP2_CANCEL));
+  }
+
+  /** Forwards a request that came over HTTP/1.1. */
+  convert(
+    headers: IncomingHttpHeaders,
+    request: IncomingMessage,
+    response: ServerResponse,
+    backend: Backend,
+    change: ChangeHeaders,
+  ): void {
+    const call = this.#call(headers, request, backend);
+    call.once('response', ({ ':status': status = 200, ...head }) => {
+      call.pipe(response.writeHead(status, change(head)), { end: false });
+    });
+    call.once('trailers', (trailers) => response.addTrailers(trailers));
+
+    const finish = () => {
+      request.unpipe(call).resume();
+      if (response.writableEnded) return;
+      if (!response.headersSent) say(response, 502, '502 Bad Gateway');
+      else if ((call.rstCode ?? 0) === constants.NGHTTP2_NO_ERROR) response.end();
+      else response.destroy();
+    };
+    call.once('end', finish).once('close', finish);
+    response.once('close', () => call.close(constants.NGHTTP2_CANCEL));
+  }
+
+  #call(headers: IncomingHttpHeaders, request: Request, backend: Backend): ClientHttp2Stream {
+    const call = this.#session(backend).request(
+      Object.fromEntries(Object.entries(headers).filter(([name]) => !CONNECTION_HEADERS.has(name))),
+    );
+    call.on('error', harmless('a close event follows'));
+    // Node.js sends a GET without a body.
+    if (call.writable) request.pipe(call);
+    if (backend.limits === undefined) return call;
+
+    const { readTimeoutMs, bodyBytesMax } = backend.limits;
+    const cancel = () => call.close(constants.NGHTTP2_CANCEL);
+    let bytes = 0;
+    request.on('data', (chunk: Buffer) => (bytes += chunk.length) > bodyBytesMax && cancel());
+    call.setTimeout(readTimeoutMs, cancel);
+    return call;
   }
 
   #session({ target: { host, port, localAddress }, isTls, tls }: Backend): ClientHttp2Session {

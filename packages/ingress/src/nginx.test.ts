@@ -1,4 +1,4 @@
-/** Requests and the responses that ingress-nginx 1.15 gives to them, according to its documentation and source. */
+/** Requests and the responses that ingress-nginx 1.15 gives to them, according to its documentation, end-to-end cases and source. */
 import assert from 'node:assert/strict';
 import { after, suite, test } from 'node:test';
 import type { Ingress } from '@kubelab/api';
@@ -119,6 +119,7 @@ suite('hosts and default backends', () => {
     ['a.test/', 503],
     ['b.test/', 503],
     ['c.test/app', { body: 'blue', 'got-x-code': '503', 'got-x-service-name': 'none' }],
+    ['c.test/app', { 'got-x-format': 'text/html' }, { accept: 'text/html' }],
     ['c.test/x', 404],
   );
   check(
@@ -164,7 +165,7 @@ suite('paths', () => {
     'regular expressions apply to the whole host, ignore case, and are tried from the longest',
     [
       ingress(['a.test/v/bar blue', 'a.test/ab green', 'a.test/a. blue']),
-      ingress('a.test/v/[a-z]{3} pair', { 'use-regex': 'true' }),
+      ingress('a.test/v/[a-z]{3} pair ImplementationSpecific', { 'use-regex': 'true' }),
     ],
     ['a.test/v/bar', 'pair'],
     ['a.test/V/ABCD', 'pair'],
@@ -174,9 +175,9 @@ suite('paths', () => {
   check(
     'rewrite-target replaces the whole path and keeps the query',
     [
-      ingress('a.test/app(/|$)(.*) blue', { 'rewrite-target': '/$2' }),
+      ingress('a.test/app(/|$)(.*) blue ImplementationSpecific', { 'rewrite-target': '/$2' }),
       ingress('b.test/app blue', { 'rewrite-target': '/' }),
-      ingress('c.test/(.*) blue', { 'rewrite-target': 'https://b.test/$1' }),
+      ingress('c.test/(.*) blue ImplementationSpecific', { 'rewrite-target': 'https://b.test/$1' }),
     ],
     ['a.test/app', sent('/')],
     ['a.test/app/x/y?q=1', sent('/x/y?q=1')],
@@ -199,7 +200,7 @@ suite('paths', () => {
         tls('a-tls'),
       ),
       ingress('b.test/x blue', {
-        'permanent-redirect': 'https://c.test$request_uri',
+        'permanent-redirect': 'https://c.test/y?z',
         'permanent-redirect-code': '200',
       }),
       ingress('c.test/ blue', { 'temporal-redirect': 'https://a.test' }),
@@ -237,10 +238,10 @@ suite('TLS', () => {
     ['https://a.test/', { 'strict-transport-security': undefined }],
   );
   check(
-    'force-ssl-redirect needs no certificate, and localhost gets no HSTS',
+    'force-ssl-redirect needs no certificate, and every host gets HSTS',
     ingress('a.localhost/x blue', { 'force-ssl-redirect': 'true', 'preserve-trailing-slash': 'true' }),
     ['a.localhost/y/', moved(308, 'https://a.localhost/y/')],
-    ['https://a.localhost/x', { certificate: 'default', 'strict-transport-security': undefined }],
+    ['https://a.localhost/x', { certificate: 'default', 'strict-transport-security': /^max-age=/ }],
   );
   check(
     'a host gets a certificate that is valid for it, or else the default one',
@@ -468,6 +469,90 @@ suite('headers and bodies', () => {
   );
 });
 
+suite('backends', () => {
+  check(
+    'a request over HTTP/1.1 is converted for a gRPC backend, with its body and trailers',
+    ingress(['a.test/ grpc', 'b.test/ blue'], { 'backend-protocol': 'GRPC', 'proxy-read-timeout': '1' }),
+    ['POST a.test/', { body: '\0\0\0', 'got-authority': 'a.test' }, { 'content-length': '3' }],
+    ['a.test/', { status: 200, 'grpc-status': '0' }],
+    ['a.test/silent', 502],
+    ['b.test/', 502],
+  );
+  test('only an idempotent request is repeated on another pod', async () => {
+    site.serve([ingress('a.test/ flaky')]);
+    const twice = async (line: string) => [
+      (await site.ask(line))['status'],
+      (await site.ask(line))['status'],
+    ];
+    assert.deepEqual(await twice('a.test/'), [200, 200]);
+    assert.deepEqual(new Set(await twice('POST a.test/')), new Set([200, 502]));
+  });
+  check(
+    'upstream-vhost may have variables',
+    ingress('a.test/ blue', { 'upstream-vhost': '$service_name.$namespace.$host:$service_port' }),
+    ['a.test/', { 'got-host': 'blue.n.a.test:80' }],
+  );
+});
+
+suite('invalid values', () => {
+  const rejected: Record<string, string>[] = [
+    { 'permanent-redirect': 'https://b.test$request_uri' },
+    { 'permanent-redirect': 'https://b.test', 'permanent-redirect-code': 'x' },
+    { ...BASIC, 'auth-realm': 'Staff, only' },
+    { ...BASIC, 'auth-type': 'Basic' },
+    { 'default-backend': 'n/blue' },
+    { 'custom-headers': 'headers' },
+    { 'custom-headers': 'n/bad' },
+    { 'limit-rps': '1.5' },
+    { 'backend-protocol': 'AUTO_HTTP' },
+    { 'upstream-vhost': '$remote_user' },
+  ];
+  check(
+    'an Ingress that ingress-nginx rejects, or that kubelab cannot imitate, answers 503 on all of its paths',
+    [
+      ...rejected.map((annotations, index) => ingress(`${index}.test/ blue`, annotations)),
+      ingress(['a.test/ blue', 'a.test/v(.*) blue'], { 'use-regex': 'true', 'app-root': '/ui' }),
+      ingress(['b.test/ blue', 'b.test/etc/nginx blue']),
+      ingress('c.test/v(.*) blue', { 'use-regex': 'true' }, OWN),
+    ],
+    ...rejected.map((_, index): Row => [`${index}.test/`, 503]),
+    ['a.test/', 503],
+    ['b.test/', 503],
+    ['c.test/v1', 'blue'],
+  );
+  check(
+    'a value that ingress-nginx ignores has no effect',
+    [
+      ingress('a.test/app blue', {
+        'rewrite-target': '/x?y',
+        'backend-protocol': 'H2',
+        'temporal-redirect': '/y',
+      }),
+      ingress('b.test/ blue', {
+        'enable-cors': 'true',
+        'cors-allow-headers': '*',
+        'cors-allow-origin': '$http_origin',
+      }),
+    ],
+    ['a.test/app/z', sent('/app/z')],
+    ['a.test/apple', 404],
+    ['b.test/', { 'access-control-allow-origin': '*', 'access-control-allow-headers': /^DNT,/ }],
+  );
+  check(
+    'a canary with an invalid pattern gets no requests',
+    [
+      ingress('a.test/ blue'),
+      ingress('a.test/ green', {
+        canary: 'true',
+        'canary-by-header': 'X-New',
+        'canary-by-header-pattern': '(*',
+        'canary-by-cookie': 'new',
+      }),
+    ],
+    ['a.test/', 'blue', { 'x-new': 'a', cookie: 'new=always' }],
+  );
+});
+
 suite('canaries and sticky sessions', () => {
   const canary = (rule: string, more: Record<string, string>) => ingress(rule, { canary: 'true', ...more });
   check(
@@ -566,12 +651,17 @@ test('a setting that does not work as in ingress-nginx gets a notice', () => {
     [BASIC, /^User "des" in Secret n\/users cannot log in[^\n]*$/],
     [{ ...BASIC, 'auth-secret': 'absent' }, /needs the Secret n\/absent/],
     [{ 'custom-headers': 'n/absent' }, /ConfigMap n\/absent/],
-    [{ 'backend-protocol': 'FCGI' }, /unsupported value "FCGI"/],
+    [{ 'backend-protocol': 'FCGI' }, /does not support the value of .*backend-protocol.*503/],
     [{ 'proxy-body-size': '8Mi' }, /unsupported value "8Mi"/],
     [{ 'canary-weight': '20%' }, /unsupported value/],
     [{ 'auth-url': 'http://login/$remote_user' }, /unsupported value.*503/],
     [{ 'auth-url': 'http://login/', 'auth-method': 'POST' }, /auth-method is not supported.*503/],
-    [{ 'permanent-redirect': 'https://b.test$request_uri' }, /ingress-nginx does not accept/],
+    [
+      { 'permanent-redirect': 'https://b.test$request_uri' },
+      /rejects the value of .*permanent-redirect.*503/,
+    ],
+    [{ 'cors-allow-headers': '*' }, /cors-allow-headers has no effect/],
+    [{ 'custom-headers': 'n/bad' }, /rejects a header/],
     [
       {
         'auth-url': 'https://$host/a',

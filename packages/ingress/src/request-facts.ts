@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
-import type { Variables } from '@kubelab/api/ingress';
+import { expand, type Variables } from '@kubelab/api/ingress';
 import { HOP_BY_HOP } from '@kubelab/component-base/http';
 import { changePath } from './core/http-rules.ts';
 import { type RequestFacts, rewritePath } from './core/match.ts';
@@ -58,8 +58,9 @@ export function pathFor(route: Route, request: Request): string {
 export function headersFor(
   request: Request,
   { options, http }: Route,
-  { isTls, port }: Listener,
+  listener: Listener,
 ): IncomingHttpHeaders {
+  const { isTls, port } = listener;
   const named = new Set((request.headers.connection ?? '').toLowerCase().split(/\s*,\s*/));
   const headers: IncomingHttpHeaders = {};
   for (const [name, value] of Object.entries(request.headers)) {
@@ -68,9 +69,13 @@ export function headersFor(
   const client = addressOf(request);
   const host = authorityOf(request);
   const scheme = isTls ? 'https' : 'http';
+  const { isNginx = false, upstreamHost: vhost } = options;
+  const upstreamHost =
+    isNginx && vhost?.includes('$') ? expand(vhost, variablesOf(request, listener)) : vhost;
   return {
-    ...(options.isNginx === true ? asNginx(headers, options.access?.basic !== undefined) : headers),
-    host: http?.rewrite?.hostname ?? options.upstreamHost ?? host,
+    ...(options.isErrorPage === true && headers.accept !== undefined && { 'x-format': headers.accept }),
+    ...(isNginx ? asNginx(headers, options.access?.basic !== undefined) : headers),
+    host: http?.rewrite?.hostname ?? upstreamHost ?? host,
     'x-request-id': headers['x-request-id'] ?? randomBytes(16).toString('hex'),
     'x-real-ip': client,
     'x-forwarded-for': client,

@@ -1,4 +1,4 @@
-import type { IncomingMessage } from 'node:http';
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { Refusals } from './access-guard.ts';
@@ -88,19 +88,26 @@ export class RequestHandler {
       ...requestHeaders,
       ...admission.requestHeaders,
     ]);
-    if (isHttp2 && 'stream' in request && 'stream' in response) {
+    if (isHttp2 && ('stream' in request || options.isNginx === true)) {
       const { host, ...others } = headers;
       const call = {
         ...others,
-        te: request.headers.te,
+        te: /\btrailers\b/.test(String(request.headers.te)) ? 'trailers' : undefined,
         ':method': request.method,
         ':authority': host,
         ':path': path,
       };
-      const place = { target: first, isTls: options.protocol === 'grpcs', tls: upstream.tls };
-      this.#grpc.forward(call, request, response, place, (answer) =>
-        changeHeaders({ ...answer, ...added }, responseHeaders),
-      );
+      const limits = options.isNginx === true ? options : undefined;
+      const place = { target: first, isTls: options.protocol === 'grpcs', tls: upstream.tls, limits };
+      const cookies = limits === undefined ? [] : [admission.cookies, cookie ?? []].flat();
+      const change = (answer: OutgoingHttpHeaders) =>
+        changeHeaders({ ...answer, ...added }, [
+          ...responseHeaders,
+          ...cookies.map((value) => ({ action: 'add', name: 'set-cookie', value }) as const),
+        ]);
+      if ('stream' in request && 'stream' in response)
+        this.#grpc.forward(call, request, response, place, change);
+      else this.#grpc.convert(call, request as IncomingMessage, response as ServerResponse, place, change);
       return;
     }
 

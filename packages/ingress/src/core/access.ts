@@ -1,9 +1,11 @@
 import {
   type AnyIngress,
+  areValidHeaders,
   authServerOf,
   isNginx,
   type Referenced,
   referencesOf,
+  rejectionsOf,
   unsupportedIn,
   usersOf,
   value,
@@ -27,11 +29,13 @@ export function accessOf(
   const { annotations = {} } = ingress.metadata;
   const { secret, configMap } = referencesOf(ingress);
   const users = usersOf(ingress, sources);
+  const headers = configMap === undefined ? undefined : sources.configMap?.(configMap);
   const lacksObject =
     (secret !== undefined && users === undefined) ||
-    (configMap !== undefined && !sources.configMap?.(configMap));
+    (configMap !== undefined && (headers === undefined || !areValidHeaders(headers.data)));
   if (
     unsupportedIn(annotations).some(({ closes }) => closes !== 'nothing') ||
+    rejectionsOf(ingress).length > 0 ||
     (lacksObject && isNginx(ingress))
   )
     return CLOSED;

@@ -1,4 +1,4 @@
-import { type AnyIngress, isCanary, isNginx } from '@kubelab/api/ingress';
+import { type AnyIngress, isCanary, isNginx, rejectionsOf } from '@kubelab/api/ingress';
 import { accessOf } from './access.ts';
 import { canaryRule } from './annotations.ts';
 import { upstreamOf } from './route.ts';
@@ -25,6 +25,7 @@ export class Canaries {
   /** `ingresses` has the oldest first. */
   constructor(ingresses: readonly AnyIngress[], sources: ServiceSources) {
     for (const ingress of ingresses.filter(({ metadata }) => isCanary(metadata.annotations ?? {}))) {
+      if (rejectionsOf(ingress).length > 0) continue;
       const { rules = [], defaultBackend } = ingress.spec;
       const settings = { ...canaryRule(ingress), isGuarded: accessOf(ingress, sources) !== undefined };
       const add = (rule: Rule | undefined, backend: NonNullable<typeof defaultBackend>) => {

@@ -11,7 +11,9 @@ import {
   isOurs,
   pathPattern,
   type Referenced,
+  rejectionsOf,
   value,
+  withoutIgnored,
 } from '@kubelab/api/ingress';
 import type { DeepReadonly } from '@kubelab/client';
 import { CLOSED } from './access.ts';
@@ -38,7 +40,10 @@ export interface RouteSources extends ServiceSources, Referenced {
  *   ROUTE-4  for the class `nginx`, each host is a server of its own: its requests never reach that class's routes for other hosts
  */
 export function compileRoutes(sources: RouteSources): RouteTable {
-  const ours = sources.ingresses.filter((ingress) => isOurs(ingress, sources.classes)).toSorted(byAge);
+  const ours = sources.ingresses
+    .filter((ingress) => isOurs(ingress, sources.classes))
+    .map(withoutIgnored)
+    .toSorted(byAge);
   const main = ours.filter(({ metadata }) => !isCanary(metadata.annotations ?? {}));
   const canaries = new Canaries(ours, sources);
   const { regexHosts, closedHosts } = hostSettings(ours);
@@ -54,6 +59,7 @@ export function compileRoutes(sources: RouteSources): RouteTable {
     const { annotations = {} } = ingress.metadata;
     const { rules = [], defaultBackend } = ingress.spec;
     const appRoot = value(annotations, 'app-root');
+    const isAccepted = rejectionsOf(ingress).length === 0;
 
     for (const { host = '', http } of rules) {
       const place = { ingress, sources, hasTls: hasTls(ingress, host) };
@@ -62,7 +68,7 @@ export function compileRoutes(sources: RouteSources): RouteTable {
       if (isNginx(ingress) && host !== '' && !servers.has(host))
         servers.set(host, routeOf(place, ROOT, defaultBackend));
       if (isPassthrough(annotations)) passedHosts.add(host);
-      if (appRoot !== undefined && /^\/./.test(appRoot) && !appRoots.has(host))
+      if (appRoot !== undefined && /^\/./.test(appRoot) && !appRoots.has(host) && isAccepted)
         appRoots.set(host, redirectRoute(objectKey(ingress), '/', 302, appRoot, isNginx(ingress)));
 
       for (const { path = '/', pathType, backend } of http?.paths ?? []) {

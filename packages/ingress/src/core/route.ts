@@ -4,6 +4,7 @@ import {
   type AnyIngress,
   backendPortOf,
   isNginx,
+  PLACE_VARIABLE,
   type Referenced,
   referencesOf,
   unservableResource,
@@ -34,17 +35,24 @@ export function routeOf(
 ): Route {
   const own = backend && upstreamOf(ingress, sources, backend);
   const standIn = own?.targets.length === 0 ? standInOf(ingress, sources) : undefined;
+  const isErrorPage = standIn !== undefined && isNginx(ingress);
   const { configMap } = referencesOf(ingress);
   const headers = configMap === undefined ? undefined : sources.configMap?.(configMap)?.data;
+  const options = routeOptions(ingress, path.path, hasTls);
+  const names = namesOf(ingress, backend);
   return {
     ingress: objectKey(ingress),
     path,
     upstream: standIn ?? own ?? NOWHERE,
     options: {
-      ...routeOptions(ingress, path.path, hasTls),
+      ...options,
+      upstreamHost: isNginx(ingress)
+        ? options.upstreamHost?.replace(PLACE_VARIABLE, (_, name: keyof typeof names) => names[name])
+        : options.upstreamHost,
       isUnmatched: backend === undefined,
       access: accessOf(ingress, sources, path.path),
-      requestHeaders: standIn !== undefined && isNginx(ingress) ? standInHeaders(ingress, backend) : [],
+      requestHeaders: isErrorPage ? standInHeaders(names) : [],
+      isErrorPage,
       responseHeaders: Object.fromEntries(
         Object.entries(headers ?? {}).map(([name, text]) => [name.toLowerCase(), text]),
       ),
@@ -103,13 +111,21 @@ function standInOf({ metadata }: AnyIngress, sources: ServiceSources): Upstream 
   return { id: `${key}:${port}`, targets: targetsOf(sources, key, port) };
 }
 
+/** Returns the values of nginx's variables that describe a route. */
+function namesOf({ metadata }: AnyIngress, { service }: Backend = {}) {
+  return {
+    namespace: metadata.namespace ?? '',
+    ingress_name: metadata.name,
+    service_name: service?.name ?? '',
+    service_port: String(service?.port?.name ?? service?.port?.number ?? ''),
+  };
+}
+
 /** The headers from which a server for error pages learns what has failed. */
-function standInHeaders({ metadata }: AnyIngress, { service }: Backend = {}): HeaderChange[] {
-  return Object.entries({
-    'x-code': 503,
-    'x-namespace': metadata.namespace,
-    'x-ingress-name': metadata.name,
-    'x-service-name': service?.name,
-    'x-service-port': service?.port?.name ?? service?.port?.number,
-  }).map(([name, text]) => ({ action: 'set', name, value: String(text) }));
+function standInHeaders(names: Readonly<Record<string, string>>): HeaderChange[] {
+  return Object.entries({ code: '503', ...names }).map(([name, text]) => ({
+    action: 'set',
+    name: `x-${name.replace('_', '-')}`,
+    value: text,
+  }));
 }

@@ -83,6 +83,8 @@ export interface RouteOptions {
   readonly isNginx?: boolean;
   /** True for the route of a host's other paths, if there is no default backend. Its requests get 404. */
   readonly isUnmatched?: boolean;
+  /** True if the Service in `default-backend` gets the requests, because the backend has no endpoints. */
+  readonly isErrorPage?: boolean;
   readonly protocol: BackendProtocol;
   /** Whether plain HTTP is redirected to HTTPS. */
   readonly redirectsToTls: boolean;

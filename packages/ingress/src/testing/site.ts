@@ -1,6 +1,7 @@
 /** A real ingress server with real backends on the loopback interface, configured by Ingress objects. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request as httpRequest, type RequestListener } from 'node:http';
+import { createServer as createHttp2Server } from 'node:http2';
 import { createServer as createTlsServer, request as httpsRequest } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
@@ -16,7 +17,8 @@ import { IngressServer } from '../server.ts';
 
 /**
  * Each rule has the form `HOST/PATH SERVICE[:PORT] [PATHTYPE]`, or is only a host. Of the Services, `pair` has
- * two pods, `secure` speaks TLS, `login` is an authentication server, and `none` has no pods.
+ * two pods, `secure` speaks TLS, `grpc` speaks only HTTP/2, `login` is an authentication server, one pod of `flaky`
+ * drops each request, and `none` has no pods.
  */
 export function ingress(
   rules: string | readonly string[],
@@ -63,7 +65,7 @@ const echo =
 /** Responds with the status in the cookie `as`, which may also be a user's name. */
 const login: RequestListener = ({ headers, url }, response) => {
   const [, user = '401'] = /as=(\w+)/.exec(headers.cookie ?? '') ?? [];
-  const asked = `${url} ${String(headers['x-original-method'])} ${String(headers['x-original-url'])}`;
+  const asked = `${url} ${String(headers['x-original-method'])} ${String(headers['x-original-url'])}${String(headers['x-forwarded-proto'] ?? '')}`;
   const own = { 'x-user': user, 'x-asked': asked, 'set-cookie': 'fresh=1', 'www-authenticate': 'Bearer' };
   response.writeHead(Number(user) || 202, own).end();
 };
@@ -86,6 +88,14 @@ export async function startSite(passwords: string) {
     pair: [createServer(echo('pair-1')), createServer(echo('pair-2'))],
     secure: [createTlsServer(await issue('pod'), echo('secure'))],
     login: [createServer(login)],
+    grpc: [
+      createHttp2Server((request, response) => {
+        if (request.url === '/silent') return;
+        response.addTrailers({ 'grpc-status': '0' });
+        request.pipe(response.writeHead(200, { 'got-authority': request.authority }));
+      }),
+    ],
+    flaky: [createServer(echo('flaky')), createServer(({ socket }) => socket.destroy())],
     none: [],
   };
   const servers = Object.values(pods).flat();
@@ -104,7 +114,9 @@ export async function startSite(passwords: string) {
     slices: (key: string) => podsOf(key)?.map(sliceOf) ?? [],
     secret: (key: string) => secrets.get(key),
     configMap: (key: string) =>
-      key === 'n/headers' ? ({ data: { 'X-Team': 'shop' } } as unknown as ConfigMap) : undefined,
+      ({ 'n/headers': { data: { 'X-Team': 'shop' } }, 'n/bad': { data: { 'X.Team': 'shop' } } })[key] as
+        | ConfigMap
+        | undefined,
   };
 
   let table: RouteTable;
@@ -147,12 +159,16 @@ export async function startSite(passwords: string) {
         certificate,
         status: response.statusCode,
         body: await textOf(response),
+        ...response.trailers,
       };
     },
 
     async stop(): Promise<void> {
       await server.stop();
-      for (const each of servers) each.close().closeAllConnections();
+      for (const each of servers) {
+        each.close();
+        if ('closeAllConnections' in each) each.closeAllConnections();
+      }
     },
   };
 }

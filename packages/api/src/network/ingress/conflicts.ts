@@ -4,6 +4,7 @@ import type { DeepReadonly } from '../../helpers/deep-readonly.ts';
 import { objectKey } from '../../helpers/object-key.ts';
 import { isCanary, usesRegex } from './annotations.ts';
 import { type AnyIngress, isNginx } from './class.ts';
+import { withoutIgnored } from './nginx-values.ts';
 import { unsupportedIn } from './unsupported.ts';
 
 export interface Conflict {
@@ -19,7 +20,7 @@ export interface Conflict {
 const HOSTLESS_ROOT = 'host "*" and path "/"';
 
 export function conflictsAmong(ingresses: readonly AnyIngress[]): Conflict[] {
-  const { regexHosts } = hostSettings(ingresses);
+  const { regexHosts } = hostSettings(ingresses.map(withoutIgnored));
   const sorted = ingresses.toSorted(byAge);
   const owners = new Map<string, string>();
   const catchAll = sorted.find(isCatchAll);

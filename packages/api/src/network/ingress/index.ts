@@ -2,6 +2,7 @@
 export * from './annotations.ts';
 export * from './class.ts';
 export * from './conflicts.ts';
+export * from './nginx-values.ts';
 export * from './notices.ts';
 export * from './references.ts';
 export * from './unsupported.ts';

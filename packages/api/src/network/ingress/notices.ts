@@ -1,7 +1,8 @@
 /** Describes the settings of an Ingress that do not take effect. The controller reports them as events. */
-import { isCanary, pathPattern, PREFIX, usesRegex, value } from './annotations.ts';
+import { isCanary, pathPattern, PREFIX, usesRegex } from './annotations.ts';
 import { type AnyIngress, isNginx } from './class.ts';
 import type { Conflict } from './conflicts.ts';
+import { areValidHeaders, ignoredIn, rejectionsOf, withoutIgnored } from './nginx-values.ts';
 import { isSupportedHash, type Referenced, referencesOf, usersOf } from './references.ts';
 import { unsupportedIn } from './unsupported.ts';
 
@@ -25,10 +26,18 @@ export function conflictNotice({ winner, rule, isHarmless }: Conflict): Notice {
 
 /** Returns a notice for each unsupported setting of an Ingress. */
 export function noticesOf(ingress: AnyIngress): Notice[] {
-  const { metadata, spec } = ingress;
+  const { metadata, spec } = withoutIgnored(ingress);
   const annotations = metadata.annotations ?? {};
   const paths = (spec.rules ?? []).flatMap(({ http }) => http?.paths ?? []);
   const backends = [spec.defaultBackend, ...paths.map(({ backend }) => backend)];
+  const rejections = rejectionsOf(ingress);
+  if (rejections.length > 0) {
+    const consequence = isCanary(annotations)
+      ? 'this canary gets no requests'
+      : 'the paths of this Ingress answer 503';
+    return rejections.map((why) => ({ reason: 'Rejected', message: `${why}, so ${consequence}` }));
+  }
+
   return [
     ...unsupportedIn(annotations).map(({ name, problem, closes }) => ({
       reason: 'UnsupportedAnnotation',
@@ -46,40 +55,11 @@ export function noticesOf(ingress: AnyIngress): Notice[] {
         ? []
         : [{ reason: 'UnsupportedBackend', message: unservableResource(backend.resource) }],
     ),
-    ...(isNginx(ingress) ? notPortable(ingress) : []).map((message) => ({
-      reason: 'NotPortable',
-      message,
+    ...ignoredIn(ingress).map((name) => ({
+      reason: 'UnsupportedAnnotation',
+      message: `${name} has no effect, because ingress-nginx does not accept its value`,
       isHarmless: true,
     })),
-  ];
-}
-
-/** The values that ingress-nginx accepts, where the built-in controller accepts more. */
-const NGINX_VALUES = Object.entries({
-  'rewrite-target': /^[\w./:~$-]*$/,
-  'permanent-redirect': /^http[\w./:~,?&=-]*$/,
-  'temporal-redirect': /^http[\w./:~,?&=-]*$/,
-  'auth-realm': /^[\w./:~ -]*$/,
-  'cors-allow-origin': /^(\*|([a-z]+:\/\/(\*\.)?[a-zA-Z\d.-]+(:\d+)?|null|[, ])+)$/,
-  'cors-allow-headers': /^[\w, -]*$/,
-  'cors-allow-methods': /^[a-z, ]*$/i,
-});
-
-/** Describes what works in a lab, but not with the default settings of ingress-nginx. */
-function notPortable({ metadata: { annotations = {} }, spec: { rules = [] } }: AnyIngress): string[] {
-  return [
-    ...NGINX_VALUES.flatMap(([name, pattern]) => {
-      const text = value(annotations, name);
-      return text === undefined || pattern.test(text)
-        ? []
-        : `${PREFIX}${name} has a value that ingress-nginx does not accept`;
-    }),
-    ...rules
-      .flatMap(({ http }) => http?.paths ?? [])
-      .filter(({ path = '/', pathType }) => pathType !== 'ImplementationSpecific' && !/^[\w./-]*$/.test(path))
-      .map(
-        ({ path }) => `ingress-nginx rejects the path ${path} unless its pathType is ImplementationSpecific`,
-      ),
   ];
 }
 
@@ -103,6 +83,13 @@ export function referenceNotices(ingress: AnyIngress, objects: Referenced): Noti
   if (configMap !== undefined && objects.configMap?.(configMap) === undefined) {
     const message = `The ConfigMap ${configMap} with the custom headers does not exist`;
     notices.push({ reason: 'MissingConfigMap', message, isHarmless: !isNginx(ingress) });
+  } else if (
+    configMap !== undefined &&
+    isNginx(ingress) &&
+    !areValidHeaders(objects.configMap?.(configMap)?.data)
+  ) {
+    const message = `ingress-nginx rejects a header in the ConfigMap ${configMap}, so the paths of this Ingress answer 503`;
+    notices.push({ reason: 'Rejected', message });
   }
   return notices;
 }

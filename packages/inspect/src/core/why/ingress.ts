@@ -146,8 +146,9 @@ export const ingressRules: Rules<Ingress, Related> = {
     const warning = currentWarnings(facts).find(({ reason = '' }) =>
       isOwn === true
         ? reason === 'AddressNotAssigned' && !hasAddress(ingress)
-        : !/^(Missing(Class|Secret|ConfigMap)|Unsupported\w+|RuleConflict|NotPortable)$/.test(reason) &&
-          reason !== ADDON_YIELDED,
+        : !/^(Missing(Class|Secret|ConfigMap)|Unsupported\w+|RuleConflict|NotPortable|Rejected)$/.test(
+            reason,
+          ) && reason !== ADDON_YIELDED,
     );
     if (fault !== undefined || warning !== undefined)
       return because(
