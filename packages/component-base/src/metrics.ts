@@ -1,6 +1,6 @@
 /**
  * Prometheus metrics. `counter`, `gauge` and `histogram` describe a metric, and hold no state. The values are in
- * a `Metrics` registry, of which each member has its own. ADR 0069 explains why this is not prom-client.
+ * a `Metrics` registry, of which each member has its own. ADR 0068 explains why this is not prom-client.
  */
 
 export const METRICS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8';

@@ -1,4 +1,4 @@
-/** Creates X.509 certificates (RFC 5280) with `node:crypto`. ADR 0054 explains why no library is used. */
+/** Creates X.509 certificates (RFC 5280) with `node:crypto`. ADR 0068 explains why no library is used. */
 import {
   createHash,
   createPrivateKey,

@@ -14,7 +14,7 @@ const REASONS = {
   always: 'this is always on',
   election: 'a member without a leader finds one within tens of milliseconds',
   discovery: 'it needs discovery, which is not supported',
-  rafthttp: 'members talk over gRPC, which has its own time limits',
+  rafthttp: 'the connections between members have their own time limits',
   go: 'it only applies to the Go runtime',
   tracing: 'there is no tracing',
   sockets: 'a port that is taken is an error',
