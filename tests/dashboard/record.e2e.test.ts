@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { appendFile, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
@@ -25,6 +26,16 @@ const HOSTILE =
   '</script><script>globalThis.ran = 1</script><img src=x onerror="globalThis.ran = 1"><!-- $& \u2028';
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 const exact = (revision: number) => `resourceVersion=${revision}&resourceVersionMatch=Exact`;
+
+/** Returns the flag that encrypts a resource at rest. */
+async function encrypting({ home }: TestLab, resource: string): Promise<string> {
+  const keys = [{ name: 'one', secret: base64('k'.repeat(32)) }];
+  const resources = [{ resources: [resource], providers: [{ aesgcm: { keys } }] }];
+  const file = join(home, 'encryption.json');
+  const config = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration', resources };
+  await writeFile(file, JSON.stringify(config));
+  return `--apiserver-arg=encryption-provider-config=${file}`;
+}
 
 suite('a recording', { timeout: 900_000 }, () => {
   const lab = new TestLab('record');
@@ -105,24 +116,13 @@ suite('a recording', { timeout: 900_000 }, () => {
   }
 
   before(async () => {
-    const keys = [{ name: 'one', secret: base64('k'.repeat(32)) }];
-    const resources = [{ resources: ['secrets'], providers: [{ aesgcm: { keys } }] }];
-    const encryption = join(lab.home, 'encryption.json');
-    await writeFile(
-      encryption,
-      JSON.stringify({
-        apiVersion: 'apiserver.config.k8s.io/v1',
-        kind: 'EncryptionConfiguration',
-        resources,
-      }),
-    );
     await lab.ok([
       'up',
       '--light',
       '--timings=lab',
       '--nodes=2',
       '--etcd=3',
-      `--apiserver-arg=encryption-provider-config=${encryption}`,
+      await encrypting(lab, 'configmaps'),
     ]);
     const config = await loadKubeconfig(lab.kubeconfig, { userAgent: 'test' });
     client = createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
@@ -306,7 +306,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     assert.deepEqual(namesIn(halfDead, WIDGETS), ['one']);
     assert.match(
       halfDead.missing.join('\n'),
-      /^Most etcd members[^]*Versions of secrets are missing, because they are encrypted[^]*logs of pods are missing, because etcd has no quorum/,
+      /^Most etcd members[^]*Versions of configmaps are missing, because they are encrypted[^]*logs of pods are missing, because etcd has no quorum/,
     );
     assert.deepEqual(
       halfDead.faults.map(({ members, operation }) => `${operation} ${members.join()}`),
@@ -317,10 +317,7 @@ suite('a recording', { timeout: 900_000 }, () => {
   test("kubelab record reads the objects of a stopped lab from etcd's data files", async () => {
     await lab.ok(['stop']);
     const stopped = await recordLab(lab, '--logs=false');
-    assert.match(
-      stopped.missing.join('\n'),
-      /^No etcd member responds[^]*All logs were left out[^]*some Secrets could not be read/,
-    );
+    assert.match(stopped.missing.join('\n'), /^No etcd member responds[^]*All logs were left out/);
     assert.deepEqual([namesIn(stopped, WIDGETS), stopped.logs], [['one'], []]);
     assert.deepEqual(
       namesIn(stopped, `${CORE}/pods?${exact(recording.history.last)}`),
@@ -359,4 +356,23 @@ suite('a recording', { timeout: 900_000 }, () => {
       WAIT_MS,
     );
   });
+});
+
+test('copies of an encrypted Secret are redacted, or nothing is recorded', async (t) => {
+  const lab = new TestLab('encrypted');
+  t.after(() => lab.remove());
+  await lab.ok(['up', '--light', await encrypting(lab, 'secrets')]);
+  await lab.kubectlOk(['create', 'secret', 'generic', 'login', '--from-literal=a=violet-giraffe']);
+  await lab.kubectlOk(['create', 'configmap', 'copy', '--from-literal=note=violet-giraffe']);
+  await lab.kubectlOk(['delete', 'secret', 'login']);
+
+  const versions = JSON.stringify((await recordLab(lab)).history.versions);
+  assert.match(versions, /"note"/);
+  assert.doesNotMatch(versions, /violet-giraffe/);
+
+  await lab.ok(['stop']);
+  const file = join(lab.home, 'stopped.html');
+  const { code, stderr } = await lab.kubelab(['record', file]);
+  assert.match(stderr, /some Secrets could not be read/);
+  assert.deepEqual([code, existsSync(file)], [2, false]);
 });

@@ -12,6 +12,7 @@ import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
 import type { MemberPlan } from '@kubelab/lab/plan';
 import { MEMBERS_SCHEDULER } from '@kubelab/supervisor/core/member-pods';
+import { UNREAD_SECRETS } from '../record/clean-recording.ts';
 import { labCleaner } from '../record/lab-cleaner.ts';
 import { gatherView } from '../status/gather.ts';
 import { writeUserFile } from '../write-user-file.ts';
@@ -33,11 +34,10 @@ export async function exportLogs(lab: OpenLab, folder: string): Promise<string[]
 
   await using raw = await mkdtempDisposable(join(tmpdir(), 'kubelab-logs-'));
   const problems = await collect(lab, raw.path);
-  let knowsSecrets = true;
-  const cleaner = await labCleaner(lab, () => (knowsSecrets = false));
+  const { cleaner, knowsSecrets } = await labCleaner(lab);
   if (!knowsSecrets) {
     for (const name of ['pods', 'pods.json']) await removeTree(join(raw.path, name));
-    problems.push('pods and their logs: some Secrets could not be read, so their values cannot be redacted');
+    problems.push(`pods and their logs: ${UNREAD_SECRETS}`);
   }
 
   for (const entry of await readdir(raw.path, { recursive: true, withFileTypes: true })) {

@@ -158,9 +158,8 @@ test('REC-1 a secret value cannot be recovered from the file, however its encodi
   );
 });
 
-test('Secret values are redacted even if the Secret is not in the recorded history, and unreadable Secrets are reported', () => {
+test('Secret values are redacted even if the Secret is not in the recorded history', () => {
   const later = { kind: 'Secret', data: { a: base64('hunter7') } };
   const cleaned = cleanRecording(recordingWith('', 'hunter7'), [later, undefined]);
   assert.ok(!canRecover('hunter7', fileOf(cleaned)));
-  assert.match(cleaned.missing.join('\n'), /some Secrets could not be read/);
 });

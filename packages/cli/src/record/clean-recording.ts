@@ -3,8 +3,8 @@ import { apiWords } from '@kubelab/api/vocabulary';
 import { Cleaner, type History, type Recording } from '@kubelab/inspect/recording';
 import { finishHistory } from './read-history.ts';
 
-export const UNREAD_SECRETS =
-  'Warning: some Secrets could not be read, so copies of their values may remain in other objects and in logs.';
+/** Why a file that users share leaves out what pods wrote. */
+export const UNREAD_SECRETS = 'some Secrets could not be read, so their values cannot be redacted';
 
 export function cleanerOf(
   history: History,
@@ -43,6 +43,6 @@ export function cleanRecording(raw: Recording, secrets: readonly (object | undef
     placements: cleaner.cleanStrings(raw.placements),
     traces: cleaner.cleanStrings(traces),
     logs: raw.logs.map(({ name, text }) => ({ name, text: cleaner.cleanLog(text) })),
-    missing: [...cleaner.cleanStrings(raw.missing), ...(secrets.includes(undefined) ? [UNREAD_SECRETS] : [])],
+    missing: cleaner.cleanStrings(raw.missing),
   };
 }

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isMemberPod, type Pod } from '@kubelab/api';
-import { errorMessage, harmless } from '@kubelab/component-base';
+import { errorMessage, harmless, UsageError } from '@kubelab/component-base';
 import { askPlacements } from '@kubelab/inspect/placement';
 import { type History, idOf, type Recording } from '@kubelab/inspect/recording';
 import { loggedFaults, type MemberStatus, type OpenLab } from '@kubelab/lab';
@@ -18,7 +18,7 @@ import { storeOfFolder, StoreReader } from '@kubelab/supervisor/control/store-st
 import { adminClient } from '../cluster/clients.ts';
 import { boardOf } from '../cluster/question-board.ts';
 import { readTraces } from '../trace/read-traces.ts';
-import { cleanRecording } from './clean-recording.ts';
+import { cleanRecording, UNREAD_SECRETS } from './clean-recording.ts';
 import { readHistory, SECRET_TYPE } from './read-history.ts';
 import { memberLogs, podLogs } from './read-logs.ts';
 import { openStore } from './store-source.ts';
@@ -61,11 +61,19 @@ export async function gatherRecording(lab: OpenLab, hasLogs: boolean): Promise<R
 
   // 2. The objects. They are read before the scheduler is queried, because that query writes to the cluster.
   const secrets: (object | undefined)[] = [];
+  let isWhole = false;
   const history = await attempt('All objects', NO_HISTORY, async () => {
     using store = await openStore(lab, isUp);
     if (store.caveat !== undefined) tell(store.caveat);
-    return await readHistory(store, { ...options, onSecret: (secret) => secrets.push(secret) });
+    const read = await readHistory(store, { ...options, onSecret: (secret) => secrets.push(secret) });
+    isWhole = read.last === store.last;
+    return read;
   });
+  if (secrets.includes(undefined))
+    throw new UsageError(
+      `cannot record the lab, because ${UNREAD_SECRETS}`,
+      'Secrets that are encrypted at rest need a working API server: see "kubelab status"',
+    );
   const lastOf = (resource: string) => {
     const own = history.versions.filter(
       ({ kind }) => history.kinds[kind]?.group === '' && history.kinds[kind].resource === resource,
@@ -92,22 +100,17 @@ export async function gatherRecording(lab: OpenLab, hasLogs: boolean): Promise<R
       : [{ name, isUp: member === undefined || isUp(member), keepsLogs: describeLab(plan).hasContainers }];
   });
   const present = pods.flatMap(({ object }) => (object === undefined ? [] : [object as Pod]));
-  const logs = hasLogs
-    ? [
-        ...(await attempt('The logs of members', [], () => memberLogs(lab, options))),
-        ...(await attempt('The logs of pods', [], () => withApi(() => podLogs(present, nodes, options)))),
-      ]
+  const ofMembers = hasLogs ? await attempt('The logs of members', [], () => memberLogs(lab, options)) : [];
+  const ofPods = hasLogs
+    ? await attempt('The logs of pods', [], () => withApi(() => podLogs(present, nodes, options)))
     : [];
   if (!hasLogs) tell('All logs were left out on request.');
 
   // 4. Redaction. The logs are newer than the history, so they may contain Secrets that are not in the history.
-  const latest =
-    noApi === undefined
-      ? ((await presentSecrets(lab).catch(harmless('undefined marks the Secrets as incomplete'))) ?? [
-          undefined,
-        ])
-      : [];
-  if (history === NO_HISTORY) secrets.push(undefined);
+  const latest = await withApi(() => presentSecrets(lab)).catch(harmless('the logs of pods are left out'));
+  const knowsSecrets = latest !== undefined && isWhole;
+  if (!knowsSecrets && ofPods.length > 0) tell(`The logs of pods are missing, because ${UNREAD_SECRETS}.`);
+  const logs = knowsSecrets ? [...ofMembers, ...ofPods] : ofMembers;
   const raw: Recording = {
     lab: plan.name,
     driver: plan.driver,
@@ -123,7 +126,7 @@ export async function gatherRecording(lab: OpenLab, hasLogs: boolean): Promise<R
     logs,
     missing,
   };
-  return cleanRecording(raw, [...secrets, ...latest]);
+  return cleanRecording(raw, [...secrets, ...(latest ?? [])]);
 }
 
 function recordedMember(

@@ -1,28 +1,34 @@
 /** Gives other files that users share, such as exported logs, the redaction of recordings. */
 import { harmless } from '@kubelab/component-base';
-import type { Cleaner } from '@kubelab/inspect/recording';
 import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
-import { cleanerOf, UNREAD_SECRETS } from './clean-recording.ts';
+import { cleanerOf } from './clean-recording.ts';
 import { NO_HISTORY, presentSecrets } from './gather.ts';
 import { readHistory } from './read-history.ts';
 import { openStore } from './store-source.ts';
 
-/** Returns a cleaner that knows the lab's present and past Secrets. Call it after reading the text to clean. */
-export async function labCleaner(lab: OpenLab, warn: (line: string) => void): Promise<Cleaner> {
+/**
+ * Returns a cleaner for the lab's present and past Secrets, and whether it knows all of them. Call it after
+ * reading the text to clean.
+ */
+export async function labCleaner(lab: OpenLab) {
   const secrets: (object | undefined)[] = [];
+  let isWhole = false;
   const read = async () => {
     using store = await openStore(lab, () => true);
-    return await readHistory(store, {
+    const history = await readHistory(store, {
       read: (path) => readApiText(lab, path),
       tell: () => undefined,
       onSecret: (secret) => secrets.push(secret),
     });
+    isWhole = history.last === store.last;
+    return history;
   };
 
-  const history = await read().catch(harmless('the user is warned below'));
+  const history = await read().catch(harmless('the caller is told'));
   const present = await presentSecrets(lab).catch(harmless('the history has the same Secrets'));
-  if (history === undefined || secrets.includes(undefined)) warn(UNREAD_SECRETS);
-
-  return cleanerOf(history ?? NO_HISTORY, [...secrets, ...(present ?? [])], lab.plan.members);
+  return {
+    cleaner: cleanerOf(history ?? NO_HISTORY, [...secrets, ...(present ?? [])], lab.plan.members),
+    knowsSecrets: isWhole && !secrets.includes(undefined),
+  };
 }

@@ -61,7 +61,6 @@ export async function readHistory(
     }
     history.last = last;
   } catch (error) {
-    onSecret?.(undefined);
     tell(`The revisions after ${history.last} are missing: ${errorMessage(error)}.`);
   }
   for (const [why, count] of unread) tell(`Versions of ${why} (${count}).`);
