@@ -14,7 +14,7 @@ import { serveRelay, shellLines, startRelay } from '../minikube/docker-env.ts';
 import { startProfile } from '../minikube/lifecycle.ts';
 import { nodeOf, openProfile, openRunning, profileFlag } from '../minikube/profiles.ts';
 import { serialize } from '../minikube/serialize.ts';
-import { tell, warn } from '../terminal.ts';
+import { tell } from '../terminal.ts';
 import { writeUserFile } from '../write-user-file.ts';
 import { logs } from './logs.ts';
 import { removeNode } from './remove.ts';
@@ -74,7 +74,7 @@ export const NODE_HANDLERS: Handlers<Names | `node ${'add' | 'list' | 'start' | 
 
     // The file is meant for a bug report.
     const { labCleaner } = await import('../record/lab-cleaner.ts');
-    return writeUserFile(flags.file, (await labCleaner(lab, warn)).cleanLog(lines));
+    return writeUserFile(flags.file, (await labCleaner(lab)).cleaner.cleanLog(lines));
   },
 
   async 'docker-env'({ profile, flags }) {
@@ -91,8 +91,9 @@ export const NODE_HANDLERS: Handlers<Names | `node ${'add' | 'list' | 'start' | 
     const lab = await openRunning(profile);
     if (flags.serve === true) return serveRelay(lab);
     if (membersOf(lab.plan, 'node').length > 1)
-      warn(
-        `Only the node ${nodeOf(lab).name} gets the images that you build. For all nodes, use "minikube image build".`,
+      throw new UsageError(
+        'docker-env does not work with several nodes, because only one of them would get your images',
+        'use "minikube image build" or "minikube image load"',
       );
 
     await print(toNodeEngine(env, await startRelay(lab), profile));
