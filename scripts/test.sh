@@ -8,6 +8,8 @@ cd "$(dirname "$0")/.."
 PATH="$PWD/node_modules/.bin:$PATH"
 # Debian's npm only finds its modules automatically when it runs on Debian's Node.js.
 npm --version >/dev/null 2>&1 || export NODE_PATH=/usr/share/nodejs
+# The tests also run on machines without cgroups. Those that depend on limits check for themselves.
+export KUBELAB_NO_LIMITS=1
 export NODE_COMPILE_CACHE="${NODE_COMPILE_CACHE:-$PWD/node_modules/.cache/kubelab}"
 
 lane=${1:-}

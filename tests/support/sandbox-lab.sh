@@ -9,9 +9,14 @@ lab() { verb=$1; shift; "$kubelab" "$verb" --name "$name" "$@"; }
 # Usage: get SECONDS PORT
 get() { timeout "$1" busybox wget -Y off -qO- "http://$address:$2/" 2>/dev/null; }
 
+if [ "$how" = kind ]; then
+  echo '== unasked'
+  KUBELAB_NO_LIMITS= "$kubelab" kind create cluster --name "$name"
+fi
+
 echo '== start'
 if [ "$how" = kind ]; then
-  "$kubelab" kind create cluster --name "$name"
+  KUBELAB_NO_LIMITS=1 "$kubelab" kind create cluster --name "$name"
   code=$?
   name=$(ls .kubelab)
 else

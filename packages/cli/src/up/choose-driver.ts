@@ -90,9 +90,26 @@ function chooseNetns(why: string, gaps: readonly Gap[], tell: Reporter['info']):
 
 /** Returns the requested driver after checking that it works on this machine. If none was requested, returns the first one that works. */
 export async function usableDriver(wanted: DriverName | undefined, choice: Choice): Promise<ChosenDriver> {
-  return wanted === undefined
-    ? chooseDriver(choice)
-    : { driver: wanted, gaps: await requireDriver(wanted, choice) };
+  const chosen =
+    wanted === undefined
+      ? await chooseDriver(choice)
+      : { driver: wanted, gaps: await requireDriver(wanted, choice) };
+  // Whoever accepts hollow nodes also accepts these, which are closer to real ones.
+  if (choice.allowsHollow !== true) await requireLimits(chosen.gaps, choice.report);
+  return chosen;
+}
+
+/** Throws unless the user accepts nodes that ignore memory limits. A pod that Kubernetes kills would run there. */
+async function requireLimits(gaps: readonly Gap[], report: Reporter): Promise<void> {
+  const gap = gaps.find(({ feature }) => feature === 'cgroups' || feature === 'memory');
+  if (gap === undefined || process.env.KUBELAB_NO_LIMITS === '1') return;
+
+  const problem = `this machine cannot enforce the memory limits of pods (${gap.why})`;
+  if (!(await agrees(report, `T${problem.slice(1)}.`, 'Run pods without limits?')))
+    throw new UsageError(
+      problem,
+      'set KUBELAB_NO_LIMITS=1 to run pods without limits, or see "kubelab doctor"',
+    );
 }
 
 /**
