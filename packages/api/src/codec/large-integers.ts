@@ -10,6 +10,15 @@ const json: JSON & { rawJSON?(text: string): unknown } = JSON;
 export function exactInteger(value: bigint): number | bigint {
   const rounded = Number(value);
   if (String(rounded) === String(value) || BigInt.asIntN(64, value) !== value) return rounded;
+  return asBigint(value);
+}
+
+/** Like `exactInteger`, but keeps the first integers beyond 64 bits, which would pass for the largest int64. */
+export function exactYamlInteger(value: bigint): number | bigint {
+  return Number(value) === 2 ** 63 && value >= 2n ** 63n ? asBigint(value) : exactInteger(value);
+}
+
+function asBigint(value: bigint): bigint {
   // Without this method, `JSON.stringify` throws for a bigint. It is only added once there is such a value.
   if (!('toJSON' in BigInt.prototype))
     // oxlint-disable-next-line no-extend-native -- objects are serialized in many places, and this is the hook that JSON provides

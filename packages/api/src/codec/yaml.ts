@@ -8,7 +8,7 @@ import { withLineFeeds } from '@kubelab/component-base/text';
 import type * as Yaml from 'yaml';
 import { DecodeError } from '../schema/decode-error.ts';
 import { NESTING_MAX, type Parsed } from './json.ts';
-import { exactInteger } from './large-integers.ts';
+import { exactYamlInteger } from './large-integers.ts';
 
 /** Protects against documents that become huge when their aliases are expanded. */
 const ALIASES_MAX = 100;
@@ -52,7 +52,7 @@ function valueOf(document: Yaml.Document, lines: Yaml.LineCounter): Parsed {
   }
   yaml().visit(document, {
     Scalar(_, node) {
-      if (typeof node.value === 'bigint') node.value = exactInteger(node.value);
+      if (typeof node.value === 'bigint') node.value = exactYamlInteger(node.value);
     },
   });
   const duplicates = duplicateKeys(document, lines);

@@ -151,3 +151,17 @@ test('a table list has the same rows as the tables of its objects, with their ma
     { ...single, cells: single.cells.slice(0, -1) },
   );
 });
+
+test('an integer just beyond 64 bits is rejected in JSON and in YAML', async () => {
+  const path = `/apis/apps/v1/namespaces/default/controllerrevisions`;
+  const bytes = Buffer.from('{"metadata": {"name": "b"}, "revision": 9223372036854775808, "data": {}}');
+  for (const [type, start] of [
+    ['application/json', ''],
+    ['application/yaml', '---\n'],
+  ])
+    assert.equal(
+      (await api.ask(`POST ${path}`, { bytes: Buffer.concat([Buffer.from(start), bytes]), type })).code,
+      400,
+      type,
+    );
+});
