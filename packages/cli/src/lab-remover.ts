@@ -5,9 +5,11 @@ import { harmless } from '@kubelab/component-base/errors';
 
 /**
  * Waits on file descriptor 3. A line cancels the removal, and the end of the input starts it. The script
- * waits in the background, so that killing the owner's whole process tree does not reach it.
+ * waits in the background, so that killing the owner's whole process tree does not reach it. It ignores the
+ * signals with which a CI system or a logout ends all of a user's processes.
  */
 const SCRIPT = `folder=$1 names=$2 failed=; shift 2
+trap '' HUP TERM
 {
   read -r _ <&3 && exit
   for name in $names; do "$@" down "--name=$name" >/dev/null || failed=1; done
