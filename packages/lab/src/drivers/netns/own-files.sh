@@ -29,7 +29,7 @@ in_user_namespace=
 [ ! -e /proc/self/uid_map ] || grep -q 4294967295 /proc/self/uid_map || in_user_namespace=yes
 
 # Prints the folder that stores the changes of the overlay at this path. The root's path is empty.
-changes_of() { if [ -z "$1" ]; then echo files/root; else echo "files/$(printf %s "$1" | sha256sum | cut -c 1-12)"; fi; }
+changes_of() { if [ -z "$1" ]; then echo files/root; else printf 'files/%.12s\n' "$(printf %s "$1" | sha256sum)"; fi; }
 
 . "$scripts/locked-mounts.sh"
 . "$scripts/allowlist.sh"
@@ -37,12 +37,16 @@ changes_of() { if [ -z "$1" ]; then echo files/root; else echo "files/$(printf %
 
 overlay() { # host folder (lower layer), folder for changes (upper layer), mount point
   if [ ! -d "kept/$2" ]; then
-    mkdir -p "kept/$2" && chmod --reference="$1/" "kept/$2" && chown --reference="$1/" "kept/$2" || return
+    mkdir -p "kept/$2" "kept/$2.work" && chmod --reference="$1/" "kept/$2" && chown --reference="$1/" "kept/$2" || return
   fi
-  mkdir -p "kept/$2.work" && mount --bind "$1" lower || return
-  mount -t overlay -o "lowerdir=lower,upperdir=kept/$2,workdir=kept/$2.work,index=off${in_user_namespace:+,userxattr}" kubelab-node "$3"
+  [ -d "kept/$2.work" ] || mkdir "kept/$2.work" || return
+
+  # A path with other characters cannot be a mount option, so it is bound to one that can.
+  lower=$1
+  case $1 in *[!A-Za-z0-9/._-]*) lower=lower && mount --bind "$1" lower || return ;; esac
+  mount -t overlay -o "lowerdir=$lower,upperdir=kept/$2,workdir=kept/$2.work,index=off${in_user_namespace:+,userxattr}" kubelab-node "$3"
   code=$?
-  umount lower
+  [ "$lower" != lower ] || umount lower
   return $code
 }
 bind_read_only() { mount --bind "$1" "root$1" && mount -o remount,bind,ro "root$1"; }
