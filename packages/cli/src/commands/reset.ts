@@ -3,7 +3,7 @@ import { defineCommand, toggle } from '../command.ts';
 import { counted, nameFlag } from '../core/text.ts';
 import { DISK_FULL, diskHint } from '../disk-errors.ts';
 import { requireDefaultLab } from '../kubeconfig/selected-lab.ts';
-import { RESET_MS, resetToSave } from '../operations/saves.ts';
+import { RESET_MS, resetToSave } from '../operations/reset.ts';
 import { saveNames } from '../suggestions.ts';
 import { confirmLoss, exitOnInterrupt, terminalReporter, warn } from '../terminal.ts';
 import { saveNameOf } from './save.ts';

@@ -4,7 +4,6 @@ import { dirname, join, resolve } from 'node:path';
 import { expecting, UsageError } from '@kubelab/component-base';
 import { LabFolder, labHome, labNames, openCompose } from '@kubelab/lab';
 import { apiAddress, describeLab } from '@kubelab/lab/plan';
-import { currentCluster } from './current-context.ts';
 import { kubeconfigPaths } from './merge-kubeconfig.ts';
 
 /** Like `requireSelectedLab`, for one of kubelab's own commands that was called without `--name`. */
@@ -18,7 +17,7 @@ export function requireDefaultLab(): Promise<void> {
  */
 export async function requireSelectedLab(name: string, flag: string, kubeconfig?: string): Promise<void> {
   const own = new LabFolder(name);
-  const selected = await selectedFolders(kubeconfigPaths(kubeconfig));
+  const selected = await selectedFolders(kubeconfigPaths(kubeconfig), own);
   if (selected.length === 0) return;
 
   const target = (await own.isLab()) ? own : (await openCompose(name))?.folder;
@@ -33,23 +32,23 @@ async function isAmong(path: string, paths: readonly string[]): Promise<boolean>
   return (await Promise.all(paths.map((each) => realpath(each)))).includes(await realpath(path));
 }
 
-/** Returns the folders of the labs that kubectl's current context may be for. */
-async function selectedFolders(files: readonly string[]): Promise<string[]> {
-  const cluster = await currentCluster(files);
-  if (cluster === undefined) return [];
-
+/** Returns the folders of the labs that kubectl's current context may be for, or none if `own` is the only lab. */
+async function selectedFolders(files: readonly string[], own: LabFolder): Promise<string[]> {
   // A lab's own kubeconfig also reveals a Compose lab, or a lab in another home.
   const names = await labNames();
-  const paths = [
-    ...names.map((name) => join(labHome(), name)),
-    ...files.map((file) => dirname(resolve(file))),
-  ];
-  const authority = cluster['certificate-authority-data'];
-  const withAuthority: string[] = [];
-  for (const path of paths) {
+  const homes = names.map((name) => join(labHome(), name));
+  const certificates = new Map<string, string>();
+  for (const path of [...homes, ...files.map((file) => dirname(resolve(file)))]) {
     const certificate = await readFile(join(path, 'pki/ca.crt'), 'base64').catch(ifNoLab);
-    if (certificate !== undefined && certificate === authority) withAuthority.push(path);
+    if (certificate !== undefined) certificates.set(path, certificate);
   }
+  // Parsing a kubeconfig is slow, and most users have only one lab.
+  if ([...homes, ...certificates.keys()].every((path) => path === own.path)) return [];
+
+  const cluster = await (await import('./current-context.ts')).currentCluster(files);
+  if (cluster === undefined) return [];
+  const authority = cluster['certificate-authority-data'];
+  const withAuthority = [...certificates].flatMap(([path, each]) => (each === authority ? [path] : []));
 
   // A restored lab has the certificate authority of the original, and a context may refer to one in a file.
   const withServer: string[] = [];

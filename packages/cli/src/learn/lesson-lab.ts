@@ -129,7 +129,7 @@ export function hostOf(lab: OpenLab, options: LessonLabOptions): Host {
     startTutor: () =>
       ensureTutor(lab.folder, [...THIS_COMMAND, 'learn', '--tutor', `--name=${lab.plan.name}`]),
     async reset() {
-      const { resetToSave } = await import('../operations/saves.ts');
+      const { resetToSave } = await import('../operations/reset.ts');
       // Do not report what the reset repaired, because the previous lesson broke it on purpose.
       await resetToSave(lab.plan.name, { save: FIRST_READY }, report);
     },

@@ -1,36 +1,9 @@
-import { errorMessage, UsageError } from '@kubelab/component-base';
-import { type OpenLab, openLab } from '@kubelab/lab';
-import { describeLab, hasIngressOff, runsInPods } from '@kubelab/lab/plan';
-import {
-  FIRST_READY,
-  labSite,
-  resetLab,
-  type Save,
-  SaveFolder,
-  saveLab,
-  takeTurn,
-  type UndoOptions,
-} from '@kubelab/lab/saves';
-import { adminClient } from '../cluster/clients.ts';
-import { awaitFinisher, startIfInterrupted } from '../cluster/finisher.ts';
-import { isInstalledKey, withInstalledObjects } from '../cluster/installed-objects.ts';
+import type { OpenLab } from '@kubelab/lab';
+import { labSite, type Save, SaveFolder, saveLab, takeTurn } from '@kubelab/lab/saves';
+import { awaitFinisher } from '../cluster/finisher.ts';
 import type { Reporter } from '../reporter.ts';
 
-export const RESET_MS = 180_000;
-const WAITING = 'waiting for another save or reset of this lab';
-
-export interface ResetOptions {
-  readonly save: string;
-  /** If true, the reset recreates even the pods that have not changed. */
-  readonly restartsPods?: boolean;
-  readonly waitMs?: number;
-  /** If set, the current state is saved first so that the reset can be undone. */
-  readonly undo?: UndoOptions | undefined;
-  /** Called when the reset begins to change the lab. */
-  readonly onStart?: () => void;
-  /** Called with a message for each repair that the reset performs, such as restarting components. */
-  readonly onRepair?: (line: string) => void;
-}
+export const WAITING = 'waiting for another save or reset of this lab';
 
 /** Saves the lab's state under `name`, replacing any existing save with that name. */
 export async function createSave(
@@ -47,55 +20,4 @@ export async function deleteSave({ folder }: OpenLab, name: string, { warn }: Re
   const saves = new SaveFolder(folder.images);
   await using _turn = await takeTurn(saves.path, () => warn(WAITING));
   await saves.delete(name);
-}
-
-/** Restores a save, after any other save or reset of the lab has finished. */
-export async function resetToSave(name: string, options: ResetOptions, { warn }: Reporter) {
-  const { restartsPods = false, waitMs = RESET_MS, undo, onRepair = () => undefined } = options;
-  if (options.save === '')
-    throw new UsageError(
-      'the save name is empty',
-      `to return to the initial state, run "kubelab reset ${FIRST_READY}"`,
-    );
-  const opened = await openLab(name);
-  const { saves } = labSite(opened);
-  await awaitFinisher(opened.folder, warn);
-  await using _turn = await takeTurn(saves.path, () => warn(WAITING));
-  // Open the lab again, because another reset may have changed the plan in the meantime.
-  const lab = await openLab(name);
-  const save = await saves.read(options.save);
-  options.onStart?.();
-
-  const outcome = await resetLab(lab, save, {
-    restartsPods,
-    waitMs,
-    undo,
-    tell: onRepair,
-    completion: { needs: isInstalledKey, complete: (saved, live) => withInstalledObjects(lab, saved, live) },
-    onHold: (members) => startIfInterrupted(lab.folder, members),
-  });
-  const why =
-    save.folders === undefined
-      ? 'the save is from an earlier version that did not record them'
-      : 'they were there before any pod used the folder';
-  if (outcome.left.length > 0)
-    warn(`Files in ${outcome.left.join(', ')} were left as they are, because ${why}.`);
-  await reapplySettings(lab).catch((error: unknown) =>
-    warn(`warning: could not apply the lab's settings to the restored add-ons: ${errorMessage(error)}`),
-  );
-  return outcome;
-}
-
-/** A reset keeps the lab's settings, but the save may be from before an add-on was turned off or reconfigured. */
-async function reapplySettings(lab: OpenLab): Promise<void> {
-  const { plan } = lab;
-  const hasProxyOptions = runsInPods(plan, 'kube-proxy') && plan.proxyMode !== undefined;
-  const hasMinikubeAddons = describeLab(plan).isMinikubeProfile && plan.addons !== undefined;
-  if (!hasIngressOff(plan) && !hasProxyOptions && !hasMinikubeAddons) return;
-
-  using client = await adminClient(lab);
-  if (hasIngressOff(plan))
-    await (await import('../addons/turn-off.ts')).removeAddonObjects(client, plan.addons ?? {});
-  if (hasMinikubeAddons) await (await import('../addons/minikube.ts')).syncMinikubeAddons(client, plan);
-  if (hasProxyOptions) await (await import('../addons/install.ts')).updateProxy(client, plan);
 }
