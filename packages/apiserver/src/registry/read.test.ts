@@ -158,7 +158,7 @@ test('an integer just beyond 64 bits is rejected in JSON and in YAML', async () 
   for (const [type, start] of [
     ['application/json', ''],
     ['application/yaml', '---\n'],
-  ])
+  ] as const)
     assert.equal(
       (await api.ask(`POST ${path}`, { bytes: Buffer.concat([Buffer.from(start), bytes]), type })).code,
       400,
