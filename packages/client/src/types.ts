@@ -239,6 +239,8 @@ export interface LeaderElectionOptions extends RuntimeDeps {
   readonly retryPeriodMs: number;
   /** Records an event on the Lease when the leader changes, as upstream does. */
   readonly events?: EventRecorder;
+  /** Returns annotations that each renewal sets on the Lease. An undefined value removes its annotation. */
+  readonly annotations?: () => Readonly<Record<string, string | undefined>>;
   onStartedLeading(signal: AbortSignal): void;
   /** Called when the lease was lost or given up. The process should then exit. */
   onStoppedLeading(): void;

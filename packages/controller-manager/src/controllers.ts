@@ -60,8 +60,7 @@ export const controllers: readonly Registration[] = [
     name: 'node-lifecycle-controller',
     component: 'node-controller',
     account: 'node-controller',
-    make: (deps, { flags, cacheClient, processStartMs }) =>
-      nodeLifecycleController(deps, flags, cacheClient, processStartMs),
+    make: (deps, options) => nodeLifecycleController(deps, options.flags, options),
   },
   { name: 'taint-eviction-controller', account: 'node-controller', make: taintEvictionController },
   {

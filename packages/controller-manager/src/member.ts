@@ -89,7 +89,10 @@ async function start(context: Context): Promise<void> {
 
   // 5. The leader runs the controllers on shared caches. Losing the lease is fatal, so that nothing keeps acting as the leader.
   const onStoppedLeading = () => fatal('leader election lost');
-  whileLeading(context, { client, name: NAME, onStoppedLeading }, (signal) => {
+  const leaseAnnotations = new Map<string, () => string | undefined>();
+  const annotations = () =>
+    Object.fromEntries(leaseAnnotations.entries().map(([key, read]) => [key, read()]));
+  whileLeading(context, { client, name: NAME, annotations, onStoppedLeading }, (signal) => {
     const informers = createInformerFactory(client, runtime, { optionalGroups: true });
     const started: string[] = [];
     const controllers: Controller[] = [];
@@ -98,7 +101,7 @@ async function start(context: Context): Promise<void> {
       const events = createEventRecorder(own, { component, signal: closed.signal, ...runtime });
       const spec = make(
         { client: own, informers, events, ...runtime },
-        { ...options, cacheClient: client, processStartMs, signal },
+        { ...options, cacheClient: client, processStartMs, leaseAnnotations, signal },
       );
       if (spec === undefined) continue;
       controllers.push(createController(waitingForOwnRole(name, spec, clock), runtime));

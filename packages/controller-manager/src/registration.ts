@@ -14,6 +14,8 @@ export interface ControllerManagerOptions {
   readonly cacheClient?: KubeClient | undefined;
   /** The wall-clock time at which the process started. */
   readonly processStartMs?: number | undefined;
+  /** A controller adds a function here to publish an annotation on the controller manager's Lease. */
+  readonly leaseAnnotations?: Map<string, () => string | undefined> | undefined;
   /** Aborted when the leadership ends. */
   readonly signal: AbortSignal;
 }

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { getCondition, isMemberPod, lacksCniPlugin, Lease, Node, Pod } from '@kubelab/api';
 import { cniPluginsOf, otherEnforcerOf } from '@kubelab/api/cni';
+import { type LongerGracePeriod, longerGracePeriods } from '@kubelab/api/grace-period';
 import { errorMessage } from '@kubelab/component-base';
 import type { MemberState, OpenLab } from '@kubelab/lab';
 import { upstreamLeaders } from '@kubelab/lab/api';
@@ -27,6 +28,8 @@ export interface LabStatus extends WatchFields {
   readonly members: readonly MemberReport[];
   /** A full disk, expiring certificates, and the errors that etcd members report. Only present if there are any. */
   readonly problems?: readonly string[];
+  /** Only present while a busy machine makes the cluster wait longer before it marks a node as NotReady. */
+  readonly longerGracePeriods?: readonly LongerGracePeriod[];
 }
 
 export interface MemberReport {
@@ -115,6 +118,7 @@ export async function gatherView(lab: OpenLab, check = checkWatches): Promise<La
       driver: lab.plan.driver,
       members,
       ...(problems.length > 0 && { problems: problems.toSorted() }),
+      ...(api.gracePeriods.length > 0 && { longerGracePeriods: api.gracePeriods }),
       ...watchFields(watches),
     },
     nodes: api.nodes,
@@ -167,9 +171,9 @@ async function readApi(lab: OpenLab, stores: Promise<ReadonlyMap<string, Role>>)
     const reports = nodes.items.map((node) =>
       reportNode(lab.plan, node, podsOn.get(node.metadata.name) ?? []),
     );
-    return { roles: new Map(roles), nodes: reports };
+    return { roles: new Map(roles), nodes: reports, gracePeriods: longerGracePeriods(leases.items) };
   } catch (error) {
-    return { roles: new Map<string, Role>(), nodes: [], error: errorMessage(error) };
+    return { roles: new Map<string, Role>(), nodes: [], gracePeriods: [], error: errorMessage(error) };
   }
 }
 

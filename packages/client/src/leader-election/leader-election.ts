@@ -16,7 +16,7 @@ import { harmless } from '@kubelab/component-base/errors';
 import { WatchHealth } from '@kubelab/component-base/watch-health';
 import { TransportError } from '../transport/transport.ts';
 import type { LeaderElectionOptions } from '../types.ts';
-import { claim, holderOf, isHeld, observe, type Observation } from './lease-record.ts';
+import { annotated, claim, holderOf, isHeld, observe, type Observation } from './lease-record.ts';
 import { Pace } from './pace.ts';
 
 const JITTER = 0.2;
@@ -177,13 +177,13 @@ class Elector {
   }
 
   async #write(seen: Observation | undefined, leaseDurationMs: number): Promise<void> {
-    const { client, namespace, name, identity, clock } = this.#options;
+    const { client, namespace, name, identity, clock, annotations } = this.#options;
     const spec = claim(seen?.lease.spec, identity, leaseDurationMs, clock.now());
     const limit = { timeoutMs: this.#timeoutMs };
     const lease =
       seen === undefined
         ? await client.create(Lease, { metadata: { name, namespace }, spec }, limit)
-        : await client.update(Lease, { ...seen.lease, spec }, limit); // LE-2: the update includes the resourceVersion that was read
+        : await client.update(Lease, annotated({ ...seen.lease, spec }, annotations?.()), limit); // LE-2: the update includes the resourceVersion that was read
     this.#seen = { lease, atMs: clock.monotonic() };
   }
 }

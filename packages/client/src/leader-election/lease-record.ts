@@ -1,6 +1,8 @@
 import type { DeepReadonly, Lease, LeaseSpec } from '@kubelab/api';
 import { rfc3339Micro } from '@kubelab/component-base';
 
+type Metadata = DeepReadonly<Lease>['metadata'];
+
 /**
  * The Lease as it was last read, and when this process last saw it change. That time is from the local monotonic clock, because the clocks
  * of other replicas are never used (LE-1).
@@ -37,6 +39,18 @@ export function holderOf(seen: Observation): string {
 export function isHeld(seen: Observation, nowMs: number): boolean {
   const durationMs = (seen.lease.spec.leaseDurationSeconds ?? 0) * 1000;
   return holderOf(seen) !== '' && nowMs < seen.atMs + durationMs;
+}
+
+/** Returns the Lease with these annotations. An undefined value removes its annotation. */
+export function annotated<T extends { readonly metadata: Pick<Metadata, 'name' | 'annotations'> }>(
+  lease: T,
+  changes: Readonly<Record<string, string | undefined>> = {},
+): T {
+  const entries = Object.entries({ ...lease.metadata.annotations, ...changes }).filter(
+    ([, value]) => value !== undefined,
+  );
+  const annotations = entries.length === 0 ? undefined : Object.fromEntries(entries);
+  return { ...lease, metadata: { ...lease.metadata, annotations } };
 }
 
 /** Returns the record to write in order to acquire or renew the lease. */

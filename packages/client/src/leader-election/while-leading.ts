@@ -2,6 +2,7 @@
 import { hostname } from 'node:os';
 import { type ComponentContext, type FlagSpecs, gauge, Metrics } from '@kubelab/component-base';
 import type { LeaderElectionOptions } from '../types.ts';
+import { keepAnnotations } from './keep-annotations.ts';
 import { runLeaderElection } from './leader-election.ts';
 
 export const leaderElectionFlags = {
@@ -46,7 +47,7 @@ const IS_LEADER = gauge('leader_election_master_status', '1 if this instance hol
 /** Starts `work` when the lease is acquired, or immediately without `--leader-elect`. Its signal is aborted when leadership ends. */
 export function whileLeading(
   { flags, clock, random, log, metrics, signal, onStop, fatal }: ComponentContext<typeof leaderElectionFlags>,
-  lease: Pick<LeaderElectionOptions, 'client' | 'name' | 'events' | 'onStoppedLeading'>,
+  lease: Pick<LeaderElectionOptions, 'client' | 'name' | 'events' | 'annotations' | 'onStoppedLeading'>,
   work: (signal: AbortSignal) => Promise<unknown>,
 ): void {
   const isLeader = (metrics ?? new Metrics()).series(IS_LEADER, { name: lease.name });
@@ -56,18 +57,25 @@ export function whileLeading(
       if (!leading.aborted) fatal('the leader failed with an error', error);
     });
   };
-  if (!flags['leader-elect']) return onStartedLeading(signal);
+  const shared = {
+    ...lease,
+    namespace: flags['leader-elect-resource-namespace'],
+    retryPeriodMs: flags['leader-elect-retry-period'],
+    clock,
+    log,
+  };
+  if (!flags['leader-elect']) {
+    void keepAnnotations(shared, signal);
+    return onStartedLeading(signal);
+  }
+
   const election = runLeaderElection(
     {
-      ...lease,
-      namespace: flags['leader-elect-resource-namespace'],
+      ...shared,
       identity: flags['leader-elect-identity'] ?? `${hostname()}_${random.uuid()}`,
       leaseDurationMs: flags['leader-elect-lease-duration'],
       renewDeadlineMs: flags['leader-elect-renew-deadline'],
-      retryPeriodMs: flags['leader-elect-retry-period'],
-      clock,
       random,
-      log,
       onStartedLeading,
       onStoppedLeading() {
         isLeader.value = 0;

@@ -57,7 +57,7 @@ async function start(
   const metrics = new Metrics();
   const harness = await startHarness(
     (deps) => [
-      nodeLifecycleController({ ...deps, metrics }, options, deps.client, processStartMs),
+      nodeLifecycleController({ ...deps, metrics }, options, { processStartMs }),
       taintEvictionController(deps),
       replicaSetController(deps),
     ],

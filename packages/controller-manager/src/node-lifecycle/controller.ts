@@ -19,15 +19,11 @@
  *         after such an outage
  */
 import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod, semanticEqual } from '@kubelab/api';
-import {
-  type ControllerDeps,
-  type ControllerSpec,
-  done,
-  type KubeClient,
-  type Result,
-} from '@kubelab/client';
+import { GRACE_PERIODS_ANNOTATION } from '@kubelab/api/grace-period';
+import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
 import { assert, rfc3339 } from '@kubelab/component-base';
 import type { ControllerManagerFlags } from '../flags.ts';
+import type { ControllerManagerOptions } from '../registration.ts';
 import { indexByNode } from '../shared/node-index.ts';
 import type { Cached } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
@@ -64,8 +60,11 @@ const WORKERS = 8;
 export function nodeLifecycleController(
   deps: ControllerDeps,
   flags: NodeLifecycleFlags,
-  cacheClient: KubeClient = deps.client,
-  processStartMs = Number.POSITIVE_INFINITY,
+  {
+    cacheClient = deps.client,
+    processStartMs = Number.POSITIVE_INFINITY,
+    leaseAnnotations,
+  }: Pick<ControllerManagerOptions, 'cacheClient' | 'processStartMs' | 'leaseAnnotations'> = {},
 ): ControllerSpec {
   const { client, informers, events, clock } = deps;
   const nodes = informers.of(Node);
@@ -84,6 +83,10 @@ export function nodeLifecycleController(
   let lastZoneStates = '';
   const podsOn = indexByNode(pods);
   deps.metrics?.onScrape((scrape) => collectZones(scrape, nodes.list()));
+  leaseAnnotations?.set(GRACE_PERIODS_ANNOTATION, () => {
+    const periods = heartbeats.longerGracePeriods(clock.monotonic());
+    return periods.length === 0 ? undefined : JSON.stringify(periods);
+  });
 
   return {
     name: 'node-lifecycle',

@@ -1,5 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import {
+  describeGracePeriod,
+  GRACE_PERIODS_ANNOTATION,
+  longerGracePeriodOf,
+} from '@kubelab/api/grace-period';
 import { NodeHeartbeats } from './heartbeats.ts';
 
 const GRACE_MS = 4_000;
@@ -182,4 +187,25 @@ test('NL-4 repeated slow requests extend the grace period, even if a quick one f
   for (const tookMs of [500, 500, 10]) request(tookMs);
   pass(GRACE_MS);
   assert.equal(graceOf('a'), 15_000);
+});
+
+test('NL-4 each longer grace period is published with its reason', () => {
+  const { heartbeats, live, now, request } = start('a', 'b', 'c');
+  const published = () => {
+    const annotations = { [GRACE_PERIODS_ANNOTATION]: JSON.stringify(heartbeats.longerGracePeriods(now())) };
+    const leases = [{ metadata: { name: 'kube-controller-manager', annotations } }];
+    return ['a', 'b']
+      .map((node) => longerGracePeriodOf(leases, node))
+      .map((each) => each && describeGracePeriod(each));
+  };
+  live(3, 'a', 'b', 'c');
+  assert.deepEqual(published(), [undefined, undefined]);
+
+  live(2, 'b', 'c');
+  live(1, 'a', 'b', 'c');
+  request(150);
+  assert.deepEqual(published(), [
+    'a becomes NotReady after 9 s without a heartbeat instead of 4 s, because its heartbeats have been late',
+    'A node becomes NotReady after 4.5 s without a heartbeat instead of 4 s, because API requests have been slow',
+  ]);
 });

@@ -9,6 +9,7 @@
  *   NL-2  if this process saw no heartbeats at all for some time, every node's deadline is extended by that time
  *   NL-4  the grace period is at least several times the longest recent heartbeat interval or request latency
  */
+import type { LongerGracePeriod } from '@kubelab/api/grace-period';
 
 /** A node counts as unresponsive once its last heartbeat is older than this factor times the longest recent gap between heartbeats. */
 const PAUSES_PER_GRACE = 3;
@@ -28,6 +29,8 @@ const PACE_WINDOW_MS = 30_000;
 const GRACE_MAX_MS = 60_000;
 /** How long the median pause between heartbeats is cached before it is recalculated. */
 const PACE_AGE_MAX_MS = 500;
+/** Limits the size of the list of grace periods, which is written with each renewal of the leader's Lease. */
+const LISTED_NODES_MAX = 10;
 
 interface NodeRecord {
   lastMs: number;
@@ -155,6 +158,27 @@ export class NodeHeartbeats {
     const ownPauseMs = this.#nodes.get(node)?.pauses.longestMs(nowMs) ?? 0;
     const pauseMs = Math.max(ownPauseMs, this.#commonPauseMs(nowMs));
     return Math.max(this.#graceMs, Math.min(PAUSES_PER_GRACE * pauseMs, GRACE_MAX_MS));
+  }
+
+  /** Returns the grace period of most nodes, and those of single nodes, if they are longer than configured. */
+  longerGracePeriods(nowMs: number): LongerGracePeriod[] {
+    const entry = (node: string | undefined, reason: string): LongerGracePeriod => ({
+      node,
+      graceMs: Math.round(this.graceMs(node ?? '', nowMs) / 100) * 100,
+      configuredMs: this.#graceMs,
+      reason,
+    });
+    const isFromRequests = this.#commonPauseMs(nowMs) > this.#pace.pauseMs;
+    const common = entry(
+      undefined,
+      isFromRequests ? 'API requests have been slow' : 'the heartbeats of most nodes have been late',
+    );
+
+    const own = [...this.#nodes.keys()]
+      .map((node) => entry(node, 'its heartbeats have been late'))
+      .filter(({ graceMs }) => graceMs > common.graceMs)
+      .toSorted((a, b) => b.graceMs - a.graceMs);
+    return [common, ...own.slice(0, LISTED_NODES_MAX)].filter(({ graceMs }) => graceMs > this.#graceMs + 50);
   }
 
   /** Whether the last heartbeat is recent enough to be sure that the node is alive. */

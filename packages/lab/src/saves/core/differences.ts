@@ -207,6 +207,8 @@ function withReports(
   live: KubeObject,
   nodes: ReadonlySet<string>,
 ): object | undefined {
+  // Its annotations describe the running controllers.
+  if (key === `${LEASES}kube-system/kube-controller-manager`) return live;
   // Keep the Lease's live spec, because the current leader would exit if it saw a different holder there.
   if (key.startsWith(LEASES)) return { ...saved, spec: (live as Lease).spec };
   // Endpoints have to match the current pod IPs.
