@@ -5,7 +5,7 @@ services:
   init:
     command:
       - compose-init
-      - --owner-of=/project/docker-compose.yml
+      - --project=/project
       - --api-port=${KUBELAB_PORT:-6443}
       - --ip-family=dual
   apiserver-1:
@@ -112,6 +112,48 @@ services:
     command:
       - node
       - --name=node-3
+      - --runtime=docker
+      - --config-dir=/etc/kubelab
+      - --data-dir=/var/lib/kubelab
+      - --master=grpcs://apiserver-1:6444,grpcs://apiserver-2:6444
+      - --kubelet-port=10250
+      - --cluster-cidr=10.244.0.0/16,fd00:10:244::/56
+      - --service-cluster-ip-range=10.96.0.0/16,fd00:10:96::/112
+      - --cluster-dns=10.96.0.10,fd00:10:96::a
+      - --cluster-domain=cluster.local
+      - --node-capacity=cpu=4,memory=4Gi,pods=110
+      - --node-lease-duration-seconds=4
+      - --node-status-update-frequency=10s
+      - --images-endpoint=https://images-1:5443
+      - --registry-forward=127.0.0.1:${KUBELAB_REGISTRY_PORT:-5001}=images-1:5000
+      - --published-web-ports=${KUBELAB_WEB_PORT:-6080}:${KUBELAB_WEB_TLS_PORT:-6043}
+    sysctls:
+      net.ipv6.conf.all.disable_ipv6: "0"
+  node-4:
+    command:
+      - node
+      - --name=node-4
+      - --runtime=docker
+      - --config-dir=/etc/kubelab
+      - --data-dir=/var/lib/kubelab
+      - --master=grpcs://apiserver-1:6444,grpcs://apiserver-2:6444
+      - --kubelet-port=10250
+      - --cluster-cidr=10.244.0.0/16,fd00:10:244::/56
+      - --service-cluster-ip-range=10.96.0.0/16,fd00:10:96::/112
+      - --cluster-dns=10.96.0.10,fd00:10:96::a
+      - --cluster-domain=cluster.local
+      - --node-capacity=cpu=4,memory=4Gi,pods=110
+      - --node-lease-duration-seconds=4
+      - --node-status-update-frequency=10s
+      - --images-endpoint=https://images-1:5443
+      - --registry-forward=127.0.0.1:${KUBELAB_REGISTRY_PORT:-5001}=images-1:5000
+      - --published-web-ports=${KUBELAB_WEB_PORT:-6080}:${KUBELAB_WEB_TLS_PORT:-6043}
+    sysctls:
+      net.ipv6.conf.all.disable_ipv6: "0"
+  node-5:
+    command:
+      - node
+      - --name=node-5
       - --runtime=docker
       - --config-dir=/etc/kubelab
       - --data-dir=/var/lib/kubelab

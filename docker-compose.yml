@@ -8,7 +8,7 @@
 # After updating the source: docker compose up --build. Behind a proxy, or without a registry: docs/image.md.
 services:
   init:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
     build:
       context: .
@@ -29,17 +29,18 @@ services:
       KUBELAB_ANY_ENGINE: null
     command:
       - compose-init
-      - --owner-of=/project/docker-compose.yml
+      - --project=/project
       - --api-port=${KUBELAB_PORT:-6443}
     volumes:
       - ./lab:/lab
-      - ./docker-compose.yml:/project/docker-compose.yml:ro
+      - .:/project
       - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
     labels:
       kubelab.version: 0.7.0
   etcd-1:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-1-1
     hostname: etcd-1
     dns_opt:
       - ndots:0
@@ -84,8 +85,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   etcd-2:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-2-1
     hostname: etcd-2
     dns_opt:
       - ndots:0
@@ -130,8 +132,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   etcd-3:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-3-1
     hostname: etcd-3
     dns_opt:
       - ndots:0
@@ -176,8 +179,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   apiserver-1:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-1-1
     hostname: apiserver-1
     restart: unless-stopped
     security_opt:
@@ -230,8 +234,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   apiserver-2:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-2-1
     hostname: apiserver-2
     restart: unless-stopped
     security_opt:
@@ -284,8 +289,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   lb-1:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-lb-1-1
     hostname: lb-1
     dns_opt:
       - ndots:0
@@ -318,8 +324,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   images-1:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-images-1-1
     hostname: images-1
     restart: unless-stopped
     security_opt:
@@ -364,8 +371,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-1:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-1-1
     hostname: node-1
     restart: unless-stopped
     security_opt:
@@ -446,8 +454,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-2:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-2-1
     hostname: node-2
     restart: unless-stopped
     security_opt:
@@ -528,8 +537,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-3:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-3-1
     hostname: node-3
     restart: unless-stopped
     security_opt:
@@ -609,9 +619,180 @@ services:
       - node-3_var:/var
     labels:
       kubelab.version: 0.7.0
-  controller-manager-1:
-    image: kubelab:0.7.0-74eac6f6
+  node-4:
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-4-1
+    profiles:
+      - node-4
+    hostname: node-4
+    restart: unless-stopped
+    security_opt:
+      - label=disable
+      - seccomp=unconfined
+      - apparmor=unconfined
+    stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
+    depends_on:
+      init:
+        condition: service_completed_successfully
+    entrypoint:
+      - sh
+      - /kubelab/packages/node/src/reap.sh
+      - sh
+      - /kubelab/images/member.sh
+    environment:
+      HTTP_PROXY: null
+      http_proxy: null
+      HTTPS_PROXY: null
+      https_proxy: null
+      NO_PROXY: null
+      no_proxy: null
+    command:
+      - node
+      - --name=node-4
+      - --runtime=docker
+      - --config-dir=/etc/kubelab
+      - --data-dir=/var/lib/kubelab
+      - --master=grpcs://apiserver-1:6444,grpcs://apiserver-2:6444
+      - --kubelet-port=10250
+      - --cluster-cidr=10.244.0.0/16
+      - --service-cluster-ip-range=10.96.0.0/16
+      - --cluster-dns=10.96.0.10
+      - --cluster-domain=cluster.local
+      - --node-capacity=cpu=4,memory=4Gi,pods=110
+      - --node-lease-duration-seconds=4
+      - --node-status-update-frequency=10s
+      - --images-endpoint=https://images-1:5443
+      - --registry-forward=127.0.0.1:${KUBELAB_REGISTRY_PORT:-5001}=images-1:5000
+      - --published-web-ports=${KUBELAB_WEB_PORT:-6080}:${KUBELAB_WEB_TLS_PORT:-6043}
+    cap_add:
+      - SYS_ADMIN
+      - NET_ADMIN
+      - SYS_PTRACE
+      - ${KUBELAB_CAP_DAC_READ_SEARCH:-DAC_READ_SEARCH}
+      - ${KUBELAB_CAP_IPC_LOCK:-IPC_LOCK}
+      - ${KUBELAB_CAP_IPC_OWNER:-IPC_OWNER}
+      - ${KUBELAB_CAP_LEASE:-LEASE}
+      - ${KUBELAB_CAP_LINUX_IMMUTABLE:-LINUX_IMMUTABLE}
+      - ${KUBELAB_CAP_NET_BROADCAST:-NET_BROADCAST}
+      - ${KUBELAB_CAP_SYSLOG:-SYSLOG}
+      - ${KUBELAB_CAP_SYS_NICE:-SYS_NICE}
+    device_cgroup_rules:
+      - a *:* rwm
+    cpu_period: 100000
+    cpu_quota: 400000
+    mem_limit: 4294967296
+    tmpfs:
+      - /run:mode=755,exec
+    volumes:
+      - ./lab/members/node-4:/etc/kubelab:ro
+      - node-4:/var/lib/kubelab
+      - shared:/var/lib/shared-volumes
+      - node-4_data:/data
+      - node-4_etc_kubernetes:/etc/kubernetes
+      - node-4_home:/home
+      - node-4_mnt:/mnt
+      - node-4_opt_local-path-provisioner:/opt/local-path-provisioner
+      - node-4_root:/root
+      - node-4_srv:/srv
+      - node-4_tmp:/tmp
+      - node-4_var:/var
+    labels:
+      kubelab.version: 0.7.0
+  node-5:
+    image: kubelab:0.7.0-3d0be6db
+    pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-5-1
+    profiles:
+      - node-5
+    hostname: node-5
+    restart: unless-stopped
+    security_opt:
+      - label=disable
+      - seccomp=unconfined
+      - apparmor=unconfined
+    stop_grace_period: 20s
+    logging:
+      driver: json-file
+      options:
+        max-size: 20m
+        max-file: "2"
+    depends_on:
+      init:
+        condition: service_completed_successfully
+    entrypoint:
+      - sh
+      - /kubelab/packages/node/src/reap.sh
+      - sh
+      - /kubelab/images/member.sh
+    environment:
+      HTTP_PROXY: null
+      http_proxy: null
+      HTTPS_PROXY: null
+      https_proxy: null
+      NO_PROXY: null
+      no_proxy: null
+    command:
+      - node
+      - --name=node-5
+      - --runtime=docker
+      - --config-dir=/etc/kubelab
+      - --data-dir=/var/lib/kubelab
+      - --master=grpcs://apiserver-1:6444,grpcs://apiserver-2:6444
+      - --kubelet-port=10250
+      - --cluster-cidr=10.244.0.0/16
+      - --service-cluster-ip-range=10.96.0.0/16
+      - --cluster-dns=10.96.0.10
+      - --cluster-domain=cluster.local
+      - --node-capacity=cpu=4,memory=4Gi,pods=110
+      - --node-lease-duration-seconds=4
+      - --node-status-update-frequency=10s
+      - --images-endpoint=https://images-1:5443
+      - --registry-forward=127.0.0.1:${KUBELAB_REGISTRY_PORT:-5001}=images-1:5000
+      - --published-web-ports=${KUBELAB_WEB_PORT:-6080}:${KUBELAB_WEB_TLS_PORT:-6043}
+    cap_add:
+      - SYS_ADMIN
+      - NET_ADMIN
+      - SYS_PTRACE
+      - ${KUBELAB_CAP_DAC_READ_SEARCH:-DAC_READ_SEARCH}
+      - ${KUBELAB_CAP_IPC_LOCK:-IPC_LOCK}
+      - ${KUBELAB_CAP_IPC_OWNER:-IPC_OWNER}
+      - ${KUBELAB_CAP_LEASE:-LEASE}
+      - ${KUBELAB_CAP_LINUX_IMMUTABLE:-LINUX_IMMUTABLE}
+      - ${KUBELAB_CAP_NET_BROADCAST:-NET_BROADCAST}
+      - ${KUBELAB_CAP_SYSLOG:-SYSLOG}
+      - ${KUBELAB_CAP_SYS_NICE:-SYS_NICE}
+    device_cgroup_rules:
+      - a *:* rwm
+    cpu_period: 100000
+    cpu_quota: 400000
+    mem_limit: 4294967296
+    tmpfs:
+      - /run:mode=755,exec
+    volumes:
+      - ./lab/members/node-5:/etc/kubelab:ro
+      - node-5:/var/lib/kubelab
+      - shared:/var/lib/shared-volumes
+      - node-5_data:/data
+      - node-5_etc_kubernetes:/etc/kubernetes
+      - node-5_home:/home
+      - node-5_mnt:/mnt
+      - node-5_opt_local-path-provisioner:/opt/local-path-provisioner
+      - node-5_root:/root
+      - node-5_srv:/srv
+      - node-5_tmp:/tmp
+      - node-5_var:/var
+    labels:
+      kubelab.version: 0.7.0
+  controller-manager-1:
+    image: kubelab:0.7.0-3d0be6db
+    pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-1-1
     hostname: controller-manager-1
     dns_opt:
       - ndots:0
@@ -660,8 +841,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   controller-manager-2:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-2-1
     hostname: controller-manager-2
     dns_opt:
       - ndots:0
@@ -710,8 +892,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   scheduler-1:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-1-1
     hostname: scheduler-1
     dns_opt:
       - ndots:0
@@ -742,8 +925,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   scheduler-2:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-2-1
     hostname: scheduler-2
     dns_opt:
       - ndots:0
@@ -774,8 +958,9 @@ services:
     labels:
       kubelab.version: 0.7.0
   dashboard-1:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-dashboard-1-1
     hostname: dashboard-1
     dns_opt:
       - ndots:0
@@ -811,7 +996,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   publisher:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
     network_mode: host
     userns_mode: host
@@ -838,21 +1023,84 @@ services:
     labels:
       kubelab.version: 0.7.0
   kubectl:
-    image: kubelab:0.7.0-74eac6f6
+    image: kubelab:0.7.0-3d0be6db
     pull_policy: never
     profiles:
       - tools
     entrypoint:
+      - sh
+      - /kubelab/images/tools.sh
       - kubectl
       - --server=https://lb-1:6443
+    init: true
     environment:
-      KUBECONFIG: /project/lab/kubeconfig
+      KUBELAB_COMPOSE_FOLDER: /project
       NO_PROXY: lb-1
     working_dir: /project
     volumes:
       - .:/project
     security_opt:
       - label=disable
+    labels:
+      kubelab.version: 0.7.0
+  kubelab:
+    image: kubelab:0.7.0-3d0be6db
+    pull_policy: never
+    profiles:
+      - tools
+    entrypoint:
+      - sh
+      - /kubelab/images/tools.sh
+      - kubelab
+    init: true
+    environment:
+      KUBELAB_COMPOSE_FOLDER: /project
+      HTTP_PROXY: null
+      http_proxy: null
+      HTTPS_PROXY: null
+      https_proxy: null
+      NO_PROXY: null
+      no_proxy: null
+      KUBELAB_HELM_MIRROR: null
+      KUBELAB_DEBUG: null
+      NO_COLOR: null
+    working_dir: /project
+    volumes:
+      - .:/project
+      - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
+    security_opt:
+      - label=disable
+    network_mode: host
+    labels:
+      kubelab.version: 0.7.0
+  shell:
+    image: kubelab:0.7.0-3d0be6db
+    pull_policy: never
+    profiles:
+      - tools
+    entrypoint:
+      - sh
+      - /kubelab/images/tools.sh
+      - shell
+    init: true
+    environment:
+      KUBELAB_COMPOSE_FOLDER: /project
+      HTTP_PROXY: null
+      http_proxy: null
+      HTTPS_PROXY: null
+      https_proxy: null
+      NO_PROXY: null
+      no_proxy: null
+      KUBELAB_HELM_MIRROR: null
+      KUBELAB_DEBUG: null
+      NO_COLOR: null
+    working_dir: /project
+    volumes:
+      - .:/project
+      - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
+    security_opt:
+      - label=disable
+    network_mode: host
     labels:
       kubelab.version: 0.7.0
 volumes:
@@ -889,4 +1137,24 @@ volumes:
   node-3_srv: {}
   node-3_tmp: {}
   node-3_var: {}
+  node-4: {}
+  node-4_data: {}
+  node-4_etc_kubernetes: {}
+  node-4_home: {}
+  node-4_mnt: {}
+  node-4_opt_local-path-provisioner: {}
+  node-4_root: {}
+  node-4_srv: {}
+  node-4_tmp: {}
+  node-4_var: {}
+  node-5: {}
+  node-5_data: {}
+  node-5_etc_kubernetes: {}
+  node-5_home: {}
+  node-5_mnt: {}
+  node-5_opt_local-path-provisioner: {}
+  node-5_root: {}
+  node-5_srv: {}
+  node-5_tmp: {}
+  node-5_var: {}
   shared: {}

@@ -52,7 +52,7 @@ COPY --from=dependencies /kubelab ./
 COPY --from=context /kubelab/LICENSE /kubelab/NOTICE ./
 COPY --from=context /kubelab/proto ./proto
 COPY --from=context /kubelab/packages ./packages
-COPY --from=context /kubelab/images/warm.sh /kubelab/images/member.sh ./images/
+COPY --from=context /kubelab/images/warm.sh /kubelab/images/member.sh /kubelab/images/tools.sh ./images/
 COPY --from=compiled /kubelab/packages/dashboard/dist ./packages/dashboard/dist
 COPY --from=compiled /kubelab/.cache/members/image ./.cache/members/current
 # Node's cache of compiled code, for the libraries that are not bundled.

@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path';
 import { errorMessage, ifMissing } from '@kubelab/component-base/errors';
 import { composeImage } from '../packages/lab/src/compose/file.ts';
 import { PUBLIC_BASE } from '../packages/lab/src/drivers/docker/image.ts';
+import { takeTurn } from '../packages/lab/src/lock.ts';
 import { tryRun } from '../packages/lab/src/run.ts';
 import { baseImage } from './base.ts';
 import { compile } from './compile.ts';
@@ -20,6 +21,10 @@ const [image = composeImage()] = process.argv.slice(2);
 const tell = (line: string) => process.stdout.write(`${line}\n`);
 
 try {
+  // Two builds from one checkout would replace each other's files in the build context.
+  await using _turn = await takeTurn(join(ROOT, '.cache/image-build'), () =>
+    tell('waiting for another build'),
+  );
   // These failures are not fatal, because the Docker build compiles whatever is missing.
   for (const failure of await compile()) process.stderr.write(`${failure}\n`);
   const npmUrls = await writeMachineSettings();

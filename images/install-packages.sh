@@ -11,7 +11,7 @@ apt-get install -y --no-install-recommends \
   ca-certificates \
   e2fsprogs \
   nftables iptables iproute2 conntrack ipvsadm procps containernetworking-plugins \
-  kubectl busybox-static curl jq vim-tiny bsdutils
+  kubectl busybox-static curl jq vim-tiny bsdutils bash-completion
 # Nodes use only some of the CNI plugins (packages/node/src/cni-folders.ts).
 find /usr/lib/cni -type f -regextype egrep ! -regex '.*/(bandwidth|bridge|host-local|loopback|portmap|ptp)' -delete
 rm -rf /var/lib/apt/lists/*

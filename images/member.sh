@@ -8,6 +8,7 @@ case $1 in
   apiserver) heap='--max-semi-space-size=4 --initial-old-space-size=28' ;;
   shared-process) heap=--max-semi-space-size=4 ;;
   etcd-lite) heap='--max-semi-space-size=2 --single-threaded-gc --no-concurrent-recompilation' ;;
+  kubelab) heap= ;;
   *) heap=--max-semi-space-size=1 ;;
 esac
 if [ -f "$root/.cache/members/current/$1.js" ]; then main=$root/.cache/members/current/$1.js; shift

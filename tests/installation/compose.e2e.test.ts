@@ -338,6 +338,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
       assert.ok(stderr.includes(way), stderr);
     }
     assert.deepEqual(readdirSync(join(folder, 'lab')).toSorted(), [
+      'home',
       'image-cache',
       'images',
       'kubeconfig',

@@ -1,14 +1,15 @@
 import { errorMessage, nearest, UsageError, withSourceLines } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
-import { COMPONENTS, runComponentHere } from '@kubelab/lab/self';
+import { COMPONENTS, mountedProject, runComponentHere } from '@kubelab/lab/self';
 import { COMMON } from './command.ts';
 import { COMMANDS, FOR_ANY_VERSION, usage } from './commands/index.ts';
+import { insteadInCompose, worksInCompose } from './core/compose-commands.ts';
 import { toHostEngine } from './core/docker-env.ts';
 import { commandFirst } from './core/leading-flags.ts';
 import { hintForOtherTools } from './core/other-tools.ts';
 import { DISK_FULL, diskHint } from './disk-errors.ts';
 import { flushOutput, outliveReaders } from './output.ts';
-import { asCalled } from './terminal.ts';
+import { asCalled, forCompose } from './terminal.ts';
 
 /** Runs a command or one of the lab's programs. Exit codes: 0 for success, 1 for a failure, 2 for a usage error. */
 export async function main(argv: readonly string[]): Promise<number> {
@@ -19,10 +20,10 @@ export async function main(argv: readonly string[]): Promise<number> {
   if (name === 'help' && (Object.hasOwn(COMMANDS, topic) || COMPONENTS.includes(topic)))
     return await main([topic, '--help']);
   if (name === '' || name === 'help' || name === '--help' || name === '-h') {
-    process.stdout.write(usage());
+    process.stdout.write(forCompose(usage()));
     return name === '' ? 2 : 0;
   }
-  if (COMPONENTS.includes(name)) {
+  if (COMPONENTS.includes(name) && mountedProject() === undefined) {
     await runComponentHere(name, rest);
     return 0;
   }
@@ -71,6 +72,12 @@ async function runCommand(argv: readonly string[]): Promise<number> {
   const otherName = hintForOtherTools(argv);
   if (otherName !== undefined)
     throw new UsageError(`unknown command "${argv.slice(0, 2).join(' ')}"`, otherName);
+  if (
+    mountedProject() !== undefined &&
+    !worksInCompose(name) &&
+    (load !== undefined || COMPONENTS.includes(name))
+  )
+    throw new UsageError(`the command "${name}" is not available under Compose`, insteadInCompose(name));
   if (load === undefined) {
     const near = nearest(name, [...Object.keys(COMMANDS), ...COMPONENTS]);
     throw new UsageError(
@@ -96,7 +103,7 @@ async function checkVersion(name: string): Promise<void> {
 export async function start(): Promise<void> {
   const code = await main(process.argv.slice(2));
   // Do not exit if this process runs a component, because a component keeps running after `main` has returned.
-  if (COMPONENTS.includes(process.argv[2] ?? '')) return;
+  if (code === 0 && COMPONENTS.includes(process.argv[2] ?? '')) return;
   await flushOutput();
   process.exit(code);
 }

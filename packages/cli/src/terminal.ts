@@ -6,7 +6,8 @@ import { isatty } from 'node:tty';
 import { attempt, harmless } from '@kubelab/component-base/errors';
 import { shellQuote } from '@kubelab/component-base/shell-quote';
 import type { LabPlan } from '@kubelab/lab/plan';
-import { KUBELAB } from '@kubelab/lab/self';
+import { KUBELAB, mountedProject } from '@kubelab/lab/self';
+import { COMPOSE_KUBELAB, commandFor } from '@kubelab/ui-common/commands';
 import { nameFlag } from './core/text.ts';
 import type { Reporter, Step } from './reporter.ts';
 
@@ -15,6 +16,8 @@ const INTERRUPTED = 130;
 
 /** Returns the command that starts kubelab from the current folder. `./kubelab` only works inside the checkout. */
 export function kubelabHere(): string {
+  if (mountedProject() !== undefined) return isComposeShell() ? 'kubelab' : COMPOSE_KUBELAB;
+
   // Find the launcher in the checkout's root. The running script, bundled or not, is three folders below it.
   const launcher = attempt(() => realpathSync(resolve(dirname(process.argv[1] ?? ''), '../../..', KUBELAB)));
   // Only the spelling of commands in hints depends on these paths.
@@ -26,8 +29,27 @@ export function kubelabHere(): string {
 export function asCalled(message: string): string {
   // Leave the message unchanged in a lesson's terminal inside the lab, where this variable is set.
   if (process.env.KUBELAB_WITHIN_LESSON !== undefined) return message;
+  if (mountedProject() !== undefined) return forCompose(message);
   return message.replaceAll(/"kubelab (?=[a-z])/g, () => `"${kubelabHere()} `);
 }
+
+/** In Compose's tool containers, rewrites the quoted commands and the paths in a message for the user's terminal. */
+export function forCompose(message: string): string {
+  const project = mountedProject();
+  if (project === undefined) return message;
+  return message
+    .replaceAll(/(?<=["`])(kubelab|kubectl) [a-z<-][^"`]*/g, commandInCompose)
+    .replaceAll(new RegExp(`(?<![\\w./-])${project}/`, 'g'), '');
+}
+
+/** In Compose's tool containers, rewrites a command line for the user's terminal. */
+export function commandInCompose(command: string): string {
+  if (mountedProject() === undefined) return command;
+  const outside = commandFor({ lab: 'lab', launcher: COMPOSE_KUBELAB }, command);
+  return isComposeShell() ? outside.replace(/^docker compose run --rm (-T )?/, '') : outside;
+}
+
+const isComposeShell = () => process.env.KUBELAB_COMPOSE_SHELL !== undefined;
 
 /** Prints a message on stdout. */
 export function tell(line: string): void {

@@ -2,7 +2,7 @@
  * Lock files that work across containers, which cannot see each other's processes. The holder keeps changing the
  * file's modification time, and each waiter measures the expiry with its own clock.
  */
-import { mkdir, open, readFile, rm, stat, utimes } from 'node:fs/promises';
+import { mkdir, open, readFile, readlink, rm, stat, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -70,7 +70,8 @@ async function create(path: string): Promise<boolean> {
   try {
     await using file = await open(path, 'wx');
     // The lock must work on a full disk, so that the user can still delete a save.
-    await file.writeFile(`${process.pid} ${hostname()}`).catch(harmless('an empty file is a lock too'));
+    const holder = `${process.pid} ${hostname()} ${await pidNamespace()}`;
+    await file.writeFile(holder).catch(harmless('an empty file is a lock too'));
     return true;
   } catch (error) {
     if (hasCode(error, 'EEXIST')) return false;
@@ -84,6 +85,12 @@ async function stampOf(path: string): Promise<string> {
 }
 
 async function isHolderDead(path: string): Promise<boolean> {
-  const [pid, host] = ((await readFile(path, 'utf8').catch(ifMissing)) ?? '').split(' ');
-  return host === hostname() && !isRunning(Number(pid));
+  const own = await pidNamespace();
+  const [pid, host, namespace = own] = ((await readFile(path, 'utf8').catch(ifMissing)) ?? '').split(' ');
+  return host === hostname() && namespace === own && !isRunning(Number(pid));
+}
+
+/** A container on the host's network has the host's name, but its own process IDs. */
+async function pidNamespace(): Promise<string> {
+  return (await readlink('/proc/self/ns/pid').catch(harmless('only Linux has namespaces'))) ?? '';
 }

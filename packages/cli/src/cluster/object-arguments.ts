@@ -8,6 +8,7 @@ import type { DriverLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
 import { toggle } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
+import { commandInCompose, forCompose } from '../terminal.ts';
 import { contextNamespace } from '../kubeconfig/current-context.ts';
 
 export const OBJECT_FLAGS = {
@@ -108,7 +109,8 @@ export function forLab<T extends { next: string | undefined } & Pick<Explanation
   const named = (command: string) => command.replace(/^(kubelab .+?)( -- .+)?$/, `$1${nameFlag(plan)}$2`);
   return {
     ...answer,
-    next: answer.next?.replace(/(?<=`)kubelab [^`]+(?=`)/g, named),
-    changes: answer.changes?.map((each) => ({ ...each, command: named(each.command) })) ?? [],
+    next: answer.next && forCompose(answer.next.replace(/(?<=`)kubelab [^`]+(?=`)/g, named)),
+    changes:
+      answer.changes?.map((each) => ({ ...each, command: commandInCompose(named(each.command)) })) ?? [],
   };
 }

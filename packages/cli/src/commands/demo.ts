@@ -4,6 +4,7 @@ import type { KubeClient } from '@kubelab/client';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab } from '@kubelab/lab';
 import { describeLab, type LabPlan, membersOf } from '@kubelab/lab/plan';
+import { SaveFolder } from '@kubelab/lab/saves';
 import { DEMO_NAMESPACE, demoUrl, HOLLOW_DEMO } from '@kubelab/ui-common/demo';
 import { demoText } from '@kubelab/ui-common/demo-manifests';
 import { adminClient } from '../cluster/clients.ts';
@@ -13,7 +14,8 @@ import { applyDemo, demoPods, demoState, missingPods, removeDemo } from '../demo
 import { failedVisit } from '../demo/visit.ts';
 import { kubelabHere, tell } from '../terminal.ts';
 
-const POLL_MS = 500;
+const POLL_MS = 100;
+const FIRST_SAVE_MS = 120_000;
 /** The minimum time between progress messages. If the demo starts faster than this, no progress is printed. */
 const TELL_MS = 5000;
 const WAIT_MS = 300_000;
@@ -78,6 +80,11 @@ async function awaitApi(client: KubeClient, lab: OpenLab, waitMs: number): Promi
       );
   }
   await until('the API is not responding', waitMs, () => demoState(client).then(() => undefined));
+
+  // A new Compose lab saves its initial state once its nodes are Ready, and the demo must not be part of that.
+  const saves = new SaveFolder(lab.folder.images);
+  const untilMs = describeLab(lab.plan).managesMembers ? 0 : performance.now() + FIRST_SAVE_MS;
+  while (performance.now() < untilMs && saves.isFirstDue) await delay(POLL_MS);
 }
 
 /** Polls until `check` returns undefined. Until then, `check` returns a description of what is still missing. */

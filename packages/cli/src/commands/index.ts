@@ -1,5 +1,6 @@
-import { COMPONENTS } from '@kubelab/lab/self';
+import { COMPONENTS, mountedProject } from '@kubelab/lab/self';
 import type { Command, CommandTable } from '../command.ts';
+import { worksInCompose } from '../core/compose-commands.ts';
 
 /** Builds the command table entries for the commands that a module exports. The module is only loaded when one of them is run. */
 function from<Name extends string>(
@@ -130,22 +131,28 @@ export const FOR_ANY_VERSION: readonly string[] = [
 const WITH_UPSTREAM = ['etcd-lite', 'apiserver', 'scheduler', 'controller-manager', 'kubelet', 'kube-proxy'];
 
 export function usage(): string {
-  return [
-    'kubelab runs a Kubernetes cluster that you can inspect, break and reset.',
-    '',
-    'Usage: kubelab <command> [flags]',
-    '',
-    ...Object.entries(GROUPS).flatMap(([heading, commands]) => [
-      `${heading}:`,
-      ...Object.entries(commands).map(([name, { summary }]) => `  ${name.padEnd(13)}${summary}`),
-      '',
-    ]),
+  const isCompose = mountedProject() !== undefined;
+  const groups = Object.entries(GROUPS).flatMap(([heading, commands]) => {
+    const rows = Object.entries(commands).filter(([name]) => !isCompose || worksInCompose(name));
+    const lines = rows.map(([name, { summary }]) => `  ${name.padEnd(13)}${summary}`);
+    return lines.length === 0 ? [] : [`${heading}:`, ...lines, ''];
+  });
+  const programs = [
     'Components that you can run directly, with the flag names of their upstream counterparts:',
     `  ${WITH_UPSTREAM.join(', ')}`,
     '',
     "kubelab's own programs, which a lab starts for you:",
     `  ${COMPONENTS.filter((name) => !WITH_UPSTREAM.includes(name)).join(', ')}`,
     '',
+  ];
+
+  return [
+    'kubelab runs a Kubernetes cluster that you can inspect, break and reset.',
+    '',
+    'Usage: kubelab <command> [flags]',
+    '',
+    ...groups,
+    ...(isCompose ? [] : programs),
     'A "member" is a node or component of a lab, such as node-1 or etcd-2.',
     'Run "kubelab <command> --help" for more information about a command.',
     '',

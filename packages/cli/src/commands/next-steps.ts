@@ -10,7 +10,7 @@ import {
   listNames,
   membersOf,
 } from '@kubelab/lab/plan';
-import { KUBELAB } from '@kubelab/lab/self';
+import { KUBELAB, mountedProject } from '@kubelab/lab/self';
 import { dashboardUrl } from '../cluster/dashboard-url.ts';
 import { commandLines, counted, nameFlag } from '../core/text.ts';
 import type { StartedLab } from '../operations/start.ts';
@@ -25,6 +25,8 @@ export async function printStarted(started: StartedLab, { isMerged = false } = {
   const { hasControlPlane, cluster } = describeLab(plan);
   if (!hasControlPlane)
     return tell(`${plan.members.map(({ name }) => name).join(', ')} of lab "${cluster}" started`);
+  if (mountedProject() !== undefined)
+    return tell(`The lab is ready. Its dashboard is at ${await dashboardUrl(started.lab)}`);
   process.stdout.write(nextSteps(started, await dashboardUrl(started.lab), isMerged));
   process.stdout.write(asCalled(await hollowNotice(plan)));
 }

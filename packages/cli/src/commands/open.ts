@@ -3,6 +3,7 @@ import { harmless } from '@kubelab/component-base/errors';
 import { openLab } from '@kubelab/lab';
 import { dashboardUrl } from '../cluster/dashboard-url.ts';
 import { defineCommand, toggle } from '../command.ts';
+import { warn } from '../terminal.ts';
 import { isGatewayOrIngress, openGateway } from './open-gateway.ts';
 import { openService } from './open-service.ts';
 
@@ -48,9 +49,7 @@ export const open = defineCommand({
     const { state } = (await lab.driver.status(lab)).get('dashboard-1') ?? { state: 'down' };
     process.stdout.write(`${url}\n`);
     if (state === 'down')
-      process.stderr.write(
-        `dashboard-1 is down: run "kubelab start dashboard-1 --name ${flags.name}" to start it\n`,
-      );
+      warn(`dashboard-1 is down: run "kubelab start dashboard-1 --name ${flags.name}" to start it`);
     // A key works once, so the browser gets another one than the printed address.
     else if (isForPeople) openBrowser((await dashboardUrl(lab)) ?? url);
     return 0;

@@ -5,7 +5,15 @@ import type { KubeClient } from '@kubelab/client';
 import { errorMessage, harmless, UsageError } from '@kubelab/component-base';
 import { LabFolder, type OpenLab, openLab, requireMember } from '@kubelab/lab';
 import { claimOf, recordedMarks, recordMarks, takeCreationLock, writeClaim } from '@kubelab/lab/folder';
-import { findMember, hostedBy, type MemberPlan, membersOf, requireManagedMembers } from '@kubelab/lab/plan';
+import {
+  describeLab,
+  EXTRA_NODES,
+  findMember,
+  hostedBy,
+  type MemberPlan,
+  membersOf,
+  requireManagedMembers,
+} from '@kubelab/lab/plan';
 import type { StoredData } from '@kubelab/lab/saves';
 import { adminClient } from '../cluster/clients.ts';
 import { awaitFinisher } from '../cluster/finisher.ts';
@@ -88,24 +96,26 @@ export async function removeNode(labName: string, wanted: string, options: Remov
       .delete(Pod, refOf(pod), { gracePeriodSeconds: 0, preconditions: { uid: pod.metadata.uid } })
       .catch(harmless('the pod garbage collector deletes it a minute later'));
 
-  const plan = { ...lab.plan, members: lab.plan.members.filter(({ name }) => name !== node.name) };
-  await recordMarks({ folder: lab.folder, plan }, await recordedMarks(lab.folder.images));
-  await writeClaim(claimOf(lab.folder.path, plan));
-  await lab.folder.update((state) => ({
-    ...state,
-    plan,
-    down: state.down.filter((name) => name !== node.name),
-  }));
+  // The plan of a Compose lab is derived from its containers.
+  if (describeLab(lab.plan).managesMembers) await removeFromPlan(lab, node.name);
   process.stdout.write(`${node.name} removed\n`);
+}
+
+async function removeFromPlan({ folder, plan: before }: OpenLab, node: string): Promise<void> {
+  const plan = { ...before, members: before.members.filter(({ name }) => name !== node) };
+  await recordMarks({ folder, plan }, await recordedMarks(folder.images));
+  await writeClaim(claimOf(folder.path, plan));
+  await folder.update((state) => ({ ...state, plan, down: state.down.filter((name) => name !== node) }));
 }
 
 function requireRemovable({ plan }: OpenLab, wanted: string): MemberPlan {
   const node = requireMember(plan, wanted);
-  requireManagedMembers(
-    plan,
-    'remove its members',
-    () => `run "kubelab stop ${node.name}" to take it out of service`,
-  );
+  if (!EXTRA_NODES.includes(node.name))
+    requireManagedMembers(
+      plan,
+      `remove members other than ${EXTRA_NODES.join(' and ')}`,
+      () => `run "kubelab stop ${node.name}" to take it out of service`,
+    );
   if (node.kind !== 'node')
     throw new UsageError(
       `${node.name} is not a node`,

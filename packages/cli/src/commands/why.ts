@@ -46,6 +46,7 @@ import { CAN_I_FLAGS, isCanI, whyCanI } from '../forbidden/can-i.ts';
 import { explainFullDisk, withFullDisk } from '../status/full-disk.ts';
 import { withWatches } from '../status/watch-text.ts';
 import { checkWatches } from '../status/watches.ts';
+import { forCompose } from '../terminal.ts';
 
 /** The pod that represents a member shows the member's state a little later. */
 const MEMBER_POD = { lagMs: 4000, pollMs: 500 };
@@ -169,7 +170,7 @@ export const why = defineCommand({
 function withReach(answer: string, isJson: boolean, lines: readonly string[]): string {
   if (lines.length === 0) return answer;
   if (isJson) return `${JSON.stringify({ ...(JSON.parse(answer) as object), fromHost: lines })}\n`;
-  return `${answer}\nFrom this machine:\n${lines.map((line) => `  ${line}\n`).join('')}`;
+  return `${answer}\nFrom this machine:\n${lines.map((line) => `  ${forCompose(line)}\n`).join('')}`;
 }
 
 async function scanLab(

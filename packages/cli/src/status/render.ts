@@ -1,7 +1,9 @@
 import { styleText } from 'node:util';
 import { isPodReady, type Pod } from '@kubelab/api';
+import { describeGracePeriod } from '@kubelab/api/grace-period';
 import { listNames } from '@kubelab/lab/plan';
 import { counted } from '../core/text.ts';
+import { forCompose } from '../terminal.ts';
 import type { LabView, MemberReport, NodeReport } from './gather.ts';
 
 /** The colours for each kind of status. The plain palette returns text unchanged. */
@@ -40,7 +42,9 @@ export function renderView(view: LabView, palette: Palette): string {
     for (const [state, alike] of Map.groupBy(nodes, (node) => node.status))
       lines.push(summaryLine(state, alike, palette));
   else for (const node of nodes) lines.push(...nodeLines(node, palette));
-  for (const problem of status.problems ?? []) lines.push(palette.bad(`  ${problem}`));
+  for (const problem of status.problems ?? []) lines.push(palette.bad(`  ${forCompose(problem)}`));
+  for (const period of status.longerGracePeriods ?? [])
+    lines.push(palette.busy(`  ${describeGracePeriod(period)}`));
   const { watchLines = [] } = view;
   if (watchLines.length > 0) lines.push('', ...watchLines.map((line) => palette.bad(`  ${line}`)));
   return `${lines.join('\n')}\n`;

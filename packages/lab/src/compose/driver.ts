@@ -1,14 +1,17 @@
+import { dirname } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { composeCommand } from '../core/description.ts';
 import type { MemberPlan } from '../core/plan.ts';
 import { containerName } from '../drivers/docker/containers.ts';
 import { DockerDriver } from '../drivers/docker/driver.ts';
 import { docker } from '../drivers/docker/engine.ts';
+import { KEPT_FOLDERS, keptVolumeName } from '../drivers/docker/kept-folders.ts';
 import { COMPOSE_LABELS, publisherContainers } from '../drivers/docker/objects.ts';
 import type { DriverLab } from '../drivers/driver.ts';
+import { changeProfiles } from './profiles.ts';
 
 /**
- * The driver for labs that run under Docker Compose. It only operates on existing containers, and leaves creating and removing containers,
+ * The driver for labs that run under Docker Compose. It only operates on existing containers, and leaves creating containers,
  * networks and volumes to Compose.
  */
 export class ComposeDriver extends DockerDriver {
@@ -32,6 +35,16 @@ export class ComposeDriver extends DockerDriver {
       }),
     );
     await switchPublisher('start', lab);
+  }
+
+  /** Removes an extra node with its data. Its certificates stay, because `init` prepares all nodes. */
+  override async discard(lab: DriverLab, member: MemberPlan): Promise<void> {
+    const { plan, folder } = lab;
+    await changeProfiles(dirname(folder.path), (profiles) => profiles.filter((name) => name !== member.name));
+    if ((await this.status(lab)).has(member.name)) await docker('rm', '--force', containerName(plan, member));
+
+    const data = `${plan.compose?.project}_${member.name}`;
+    await docker('volume', 'rm', '--force', data, ...KEPT_FOLDERS.map((each) => keptVolumeName(data, each)));
   }
 
   override async stopAll(lab: DriverLab): Promise<void> {

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { memberCidrIpv6 } from '../core/ip-family.ts';
 import { memberCommand } from '../core/member-command.ts';
-import { inside, type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
+import { balancerOf, inside, type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
 import { PROXY_VARIABLES } from '../core/proxies.ts';
 import { COMPOSE_PUBLISHER } from '../core/publishing.ts';
 import { POD_CAPABILITIES } from '../drivers/docker/capabilities.ts';
@@ -27,6 +27,7 @@ import { KUBELAB_VERSION } from '../version.ts';
 import {
   API_PORT_VARIABLE,
   composePlan,
+  EXTRA_NODES,
   PAGE_PORT_VARIABLE,
   REGISTRY_PORT,
   REGISTRY_PORT_VARIABLE,
@@ -37,6 +38,8 @@ import {
 
 /** `composeFile` adds the tag. */
 const IMAGE = 'kubelab';
+/** Where containers see the folder of `docker-compose.yml`. */
+const PROJECT = '/project';
 const ENGINE_SOCKET = `\${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock`;
 /**
  * Users can override each of these capabilities with a `KUBELAB_CAP_<name>` variable, because Compose fails if the engine lacks a requested
@@ -65,7 +68,7 @@ export function composeImage(): string {
 
 /** Each process is a service with the same command as under the docker driver. */
 function untaggedFile() {
-  const plan = composePlan();
+  const plan = composePlan(undefined, 'ipv4', EXTRA_NODES);
   const members = Object.fromEntries(plan.members.map((member) => [member.name, serviceOf(plan, member)]));
   const volumes = plan.members
     .filter(({ kind }) => kind === 'etcd' || kind === 'node')
@@ -77,6 +80,8 @@ function untaggedFile() {
       ...members,
       [COMPOSE_PUBLISHER]: publisherService(),
       kubectl: kubectlService(plan),
+      kubelab: labToolService('kubelab'),
+      shell: labToolService('shell'),
     },
     volumes: { ...Object.fromEntries(volumes), shared: {} },
   };
@@ -84,8 +89,8 @@ function untaggedFile() {
 
 /** Returns the overlay file that Compose merges into `docker-compose.yml` for a lab with IPv6. */
 export function composeOverlay(family: 'dual' | 'ipv6'): Readonly<Record<string, unknown>> {
-  const plan = composePlan(undefined, family);
-  const base = composePlan();
+  const plan = composePlan(undefined, family, EXTRA_NODES);
+  const base = composePlan(undefined, 'ipv4', EXTRA_NODES);
   const usual = new Set(base.members.map((member) => commandOf(base, member).join('\n')));
   const members = plan.members.flatMap((member) => {
     const command = commandOf(plan, member);
@@ -130,8 +135,8 @@ function initService() {
     },
     security_opt: [WITHOUT_SELINUX_LABEL],
     environment: fromShell([ANY_ENGINE]),
-    command: ['compose-init', '--owner-of=/project/docker-compose.yml', `--api-port=${API_PORT_VARIABLE}`],
-    volumes: ['./lab:/lab', './docker-compose.yml:/project/docker-compose.yml:ro', ENGINE_SOCKET],
+    command: ['compose-init', `--project=${PROJECT}`, `--api-port=${API_PORT_VARIABLE}`],
+    volumes: ['./lab:/lab', `.:${PROJECT}`, ENGINE_SOCKET],
   };
 }
 
@@ -156,23 +161,42 @@ function publisherService(): Service {
 }
 
 /**
- * Returns the Compose service for `docker compose run --rm kubectl get nodes`. The `tools` profile keeps `docker compose up` from starting
- * it. It has no `depends_on`, because Compose would then restart components that were killed on purpose. It runs in the project folder, so
- * that `kubectl -f` finds files there.
+ * Returns a service for `docker compose run`, which runs in the project folder. The `tools` profile keeps
+ * `docker compose up` from starting it. It has no `depends_on`, because Compose would then restart components
+ * that were killed on purpose.
  */
-function kubectlService(plan: LabPlan): Service {
-  const servers = membersOf(plan, 'lb').map((balancer) => `--server=https://${inside(balancer, 'rest')}`);
+function toolService(...words: readonly string[]) {
   return {
     image: IMAGE,
     pull_policy: 'never',
     profiles: ['tools'],
-    entrypoint: ['kubectl', ...servers],
-    // Compose passes the host's HTTP proxy settings to containers, but requests to the lab must bypass the proxy.
-    environment: { KUBECONFIG: '/project/lab/kubeconfig', NO_PROXY: membersOf(plan, 'lb')[0]?.name },
-    working_dir: '/project',
-    volumes: ['.:/project'],
+    entrypoint: ['sh', '/kubelab/images/tools.sh', ...words],
+    // Without an init process, the tool would be process 1, which Ctrl+C does not end.
+    init: true,
+    environment: { KUBELAB_COMPOSE_FOLDER: PROJECT },
+    working_dir: PROJECT,
+    volumes: [`.:${PROJECT}`],
     // Disable SELinux labels, because the only alternative would be to relabel the whole project folder.
-    security_opt: ['label=disable'],
+    security_opt: [WITHOUT_SELINUX_LABEL],
+  };
+}
+
+function kubectlService(plan: LabPlan): Service {
+  const balancer = balancerOf(plan);
+  const service = toolService('kubectl', `--server=https://${inside(balancer, 'rest')}`);
+  // Compose passes the host's HTTP proxy settings to containers, but requests to the lab must bypass the proxy.
+  return { ...service, environment: { ...service.environment, NO_PROXY: balancer.name } };
+}
+
+/** These tools reach the lab as `./kubelab` does: through its published ports and the engine's socket. */
+function labToolService(tool: 'kubelab' | 'shell'): Service {
+  const service = toolService(tool);
+  const variables = fromShell([...PROXY_VARIABLES, 'KUBELAB_HELM_MIRROR', 'KUBELAB_DEBUG', 'NO_COLOR']);
+  return {
+    ...service,
+    network_mode: 'host',
+    environment: { ...service.environment, ...variables },
+    volumes: [...service.volumes, ENGINE_SOCKET],
   };
 }
 
@@ -188,7 +212,9 @@ function fromShell(names: readonly string[]): Record<string, null> {
  * registry address even if the user overrides the registry's port.
  */
 function commandOf(plan: LabPlan, member: MemberPlan): string[] {
-  return memberCommand(plan, member, CONTAINER_PATHS).map((word) =>
+  // The load balancer leaves the extra nodes out, because it would keep asking the host's DNS server for their names.
+  const members = plan.members.filter(({ name }) => member.kind !== 'lb' || !EXTRA_NODES.includes(name));
+  return memberCommand({ ...plan, members }, member, CONTAINER_PATHS).map((word) =>
     word
       .replace(`=127.0.0.1:${REGISTRY_PORT}=`, `=127.0.0.1:${REGISTRY_PORT_VARIABLE}=`)
       .replace(
@@ -204,6 +230,10 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
     image: IMAGE,
     // Never pull the image: the `init` service builds it, and it is not in any registry.
     pull_policy: 'never',
+    // This is the name that Compose would choose. Setting it makes Compose refuse `--scale`, which would run a
+    // second copy of the member on the same data.
+    container_name: `\${COMPOSE_PROJECT_NAME:-kubelab}-${member.name}-1`,
+    ...(EXTRA_NODES.includes(member.name) && { profiles: [member.name] }),
     hostname: member.name,
     // Nodes, API servers and the image cache look up outside names, which the option can break. Compose cannot
     // check the engine's version.

@@ -1,10 +1,11 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ComponentOptions, UsageError } from '@kubelab/component-base';
-import { syncFileSystem } from '@kubelab/component-base/durable-files';
+import { replaceFile, syncFileSystem } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { type EngineRegistryInfo, registriesOfEngine } from '../core/engine-registries.ts';
 import { membersOf } from '../core/plan.ts';
+import { COMPOSE_PORTS_FILE } from '../core/publishing.ts';
 import { IP_FAMILIES } from '../core/up-settings.ts';
 import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
 import { askEngine } from '../drivers/docker/engine-api.ts';
@@ -12,7 +13,9 @@ import { engineSettings } from '../folder/node-files.ts';
 import { giveToOwnerOf } from '../folder/owners.ts';
 import { labPkiPlan } from '../folder/pki.ts';
 import { SaveFolder } from '../saves/save-folder.ts';
-import { composePlan } from './plan.ts';
+import { containersOfOwnProject, portMappingsOf, serviceOf } from './open.ts';
+import { composePlan, EXTRA_NODES } from './plan.ts';
+import { changeProfiles } from './profiles.ts';
 import { renewCertificates } from './renew-certificates.ts';
 import { type EngineKind, nodePortNotice, refusalOfEngine } from './require-engine.ts';
 
@@ -28,7 +31,10 @@ const initFlags = {
     default: 'ipv4',
     description: 'the IP family of the lab: ipv4, ipv6 or dual',
   },
-  'owner-of': { type: 'string', description: "a file whose owner becomes the owner of the lab's folder" },
+  project: {
+    type: 'string',
+    description: "the folder of docker-compose.yml, whose owner becomes the owner of the lab's folder",
+  },
 } as const;
 
 /**
@@ -50,7 +56,7 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     const family = IP_FAMILIES.find((name) => name === flags['ip-family']);
     if (family === undefined)
       throw new UsageError(`invalid argument "${flags['ip-family']}" for "--ip-family" flag`);
-    const plan = composePlan(flags['api-port'], family);
+    const plan = composePlan(flags['api-port'], family, EXTRA_NODES);
     if (!pathExists(join(flags.folder, 'pki/admin.crt')))
       await new SaveFolder(join(flags.folder, 'images')).setFirstDue(true);
     await renewCertificates(flags.folder, labPkiPlan(plan), { clock, log });
@@ -66,12 +72,31 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     }
     // Docker would create these folders as root.
     for (const name of ['images', 'image-cache']) await mkdir(join(flags.folder, name), { recursive: true });
-    if (flags['owner-of'] !== undefined) {
-      // Change the folder's owner, so that the user who started the lab can read the kubeconfig and delete the folder.
-      const err = await giveToOwnerOf(flags['owner-of'], flags.folder);
-      if (err !== undefined) log.warn("could not change the owner of the lab's files", { err });
+
+    if (flags.project !== undefined) {
+      const written = await recordContainers(flags.project, flags.folder).catch((err: unknown) =>
+        log.warn("could not record the project's nodes and ports", { err }),
+      );
+      // The user who started the lab must be able to read the kubeconfig, and to delete the folder.
+      for (const path of [flags.folder, written ?? []].flat()) {
+        const err = await giveToOwnerOf(join(flags.project, 'docker-compose.yml'), path);
+        if (err !== undefined) log.warn("could not change the owner of the lab's files", { err });
+      }
     }
     await syncFileSystem(flags.folder);
     log.info('lab folder is ready', { folder: flags.folder });
   },
 };
+
+/**
+ * Records the ports and the extra nodes of the project. Compose creates all containers before it starts the
+ * first one. Returns the path of the `.env` file if it was written.
+ */
+async function recordContainers(project: string, folder: string): Promise<string | undefined> {
+  const containers = await containersOfOwnProject();
+  const ports = JSON.stringify(portMappingsOf(containers));
+  await replaceFile(join(folder, 'members/images-1', COMPOSE_PORTS_FILE), ports);
+
+  const extra = EXTRA_NODES.filter((name) => containers.some((each) => serviceOf(each) === name));
+  return changeProfiles(project, (profiles) => [...profiles, ...extra]);
+}

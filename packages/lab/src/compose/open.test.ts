@@ -9,18 +9,22 @@ import { apiAddress, findMember } from '../core/plan.ts';
 import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
 import { COMPOSE_LABELS } from '../drivers/docker/objects.ts';
 import { LabFolder } from '../folder/folder.ts';
-import { planOfContainers, type ServiceContainer } from './open.ts';
+import { planOfContainers, portMappingsOf, type ServiceContainer } from './open.ts';
 import { composePlan } from './plan.ts';
 
 interface Made {
   readonly family?: LabIpFamily;
   readonly isRunning?: boolean;
+  readonly extraNodes?: readonly string[];
   readonly day?: number;
 }
 
 /** Returns the containers of a Compose project whose host ports are all 1000 above the defaults. */
-function project(name: string, { family, isRunning = true, day = 10 }: Made = {}): ServiceContainer[] {
-  const plan = composePlan(undefined, family);
+function project(
+  name: string,
+  { family, isRunning = true, day = 10, extraNodes }: Made = {},
+): ServiceContainer[] {
+  const plan = composePlan(undefined, family, extraNodes);
   return plan.members.map((member) => ({
     Name: `/${name}-${member.name}-1`,
     Created: `2025-01-${day}T00:00:00Z`,
@@ -48,6 +52,20 @@ test("a lab plan built from a Compose project has the project's container names 
   assert.equal(plan.compose.network, 'shop_default');
   assert.equal(apiAddress(plan), '127.0.0.1:7443');
   assert.deepEqual(findMember(plan, 'dashboard-1')?.published, { http: 7480 });
+});
+
+test('the plan has only the extra nodes that have a container', () => {
+  const nodes = (extraNodes: string[]) =>
+    planOfContainers(project('shop', { extraNodes }))?.members.flatMap(({ kind, name }) =>
+      kind === 'node' ? name : [],
+    );
+  assert.deepEqual(nodes([]), ['node-1', 'node-2', 'node-3']);
+  assert.deepEqual(nodes(['node-5']), ['node-1', 'node-2', 'node-3', 'node-5']);
+});
+
+test('the ports of a stopped container stay reserved', () => {
+  const stopped = project('shop', { isRunning: false }).filter(({ Name }) => Name.includes('dashboard'));
+  assert.deepEqual(portMappingsOf(stopped), [{ hostPort: 7480, containerPort: 6480 }]);
 });
 
 test('the plan uses the IP family of the Compose project', () => {

@@ -1,13 +1,18 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { LabPlan } from '../core/plan.ts';
+import type { PortMapping } from '../core/publishing.ts';
 import { IP_FAMILIES } from '../core/up-settings.ts';
 import { docker, inspectContainers } from '../drivers/docker/engine.ts';
 import { COMPOSE_LABELS } from '../drivers/docker/objects.ts';
 import type { OpenLab } from '../drivers/driver.ts';
 import { LabFolder } from '../folder/folder.ts';
+import { findOwnLab } from '../in-container/list.ts';
 import { ComposeDriver } from './driver.ts';
-import { COMPOSE_LAB, composePlan } from './plan.ts';
+import { COMPOSE_LAB, composePlan, EXTRA_NODES } from './plan.ts';
+import { mountedProject } from './tool.ts';
+
+const IS_SERVICE = `label=${COMPOSE_LABELS.oneOff}=False`;
 
 /** The fields of `docker inspect` that are used here. */
 export interface ServiceContainer {
@@ -29,9 +34,12 @@ export interface ServiceContainer {
  * containers do not exist.
  */
 export async function composeLab(): Promise<OpenLab | undefined> {
-  const folder = findFolder(process.cwd());
+  const mounted = mountedProject();
+  const folder = findFolder(mounted ?? process.cwd());
   if (folder === undefined) return undefined;
-  const plan = planOfContainers(await containersFrom(dirname(folder.path)));
+
+  const containers = mounted === undefined ? containersFrom(dirname(folder.path)) : containersOfOwnProject();
+  const plan = planOfContainers(await containers);
   return plan && { folder, plan, state: { version: 1, plan, down: [] }, driver: new ComposeDriver() };
 }
 
@@ -52,13 +60,39 @@ function findFolder(from: string): LabFolder | undefined {
 /** Lists the containers of all Compose projects that were started from this folder, including through symlinks. */
 async function containersFrom(project: string): Promise<ServiceContainer[]> {
   const format = `{{.ID}} {{.Label "${COMPOSE_LABELS.folder}"}}`;
-  const filter = `label=${COMPOSE_LABELS.oneOff}=False`;
-  const rows = await docker('ps', '--all', '--filter', filter, '--format', format);
+  const rows = await docker('ps', '--all', '--filter', IS_SERVICE, '--format', format);
   const ids = rows.split('\n').flatMap((row) => {
     const [, id = '', path = ''] = /^(\S+) (.+)$/.exec(row) ?? [];
     return existsSync(path) && realpathSync(path) === project ? [id] : [];
   });
+  return inspect(ids);
+}
+
+/** Lists the containers of the Compose project that this process runs in. */
+export async function containersOfOwnProject(): Promise<ServiceContainer[]> {
+  const { filter } = await findOwnLab();
+  const ids = await docker('ps', '--all', '--quiet', ...filter, '--filter', IS_SERVICE);
+  return inspect(ids.split('\n').filter(Boolean));
+}
+
+async function inspect(ids: readonly string[]): Promise<ServiceContainer[]> {
   return (await inspectContainers(ids, '{{json .}}')).map((line) => JSON.parse(line) as ServiceContainer);
+}
+
+export const serviceOf = ({ Config }: ServiceContainer) => Config.Labels[COMPOSE_LABELS.service] ?? '';
+
+/** Returns the TCP ports of the host that these containers publish while they run. Pure. */
+export function portMappingsOf(containers: readonly ServiceContainer[]): PortMapping[] {
+  return containers
+    .flatMap(({ HostConfig }) => Object.entries(HostConfig.PortBindings ?? {}))
+    .filter(([port]) => port.endsWith('/tcp'))
+    .flatMap(([port, bindings]) =>
+      (bindings ?? []).map(({ HostPort }) => ({
+        hostPort: Number(HostPort),
+        containerPort: Number.parseInt(port, 10),
+      })),
+    )
+    .filter(({ hostPort }) => hostPort > 0);
 }
 
 /**
@@ -67,11 +101,10 @@ async function containersFrom(project: string): Promise<ServiceContainer[]> {
  * newest. The function has no side effects.
  */
 export function planOfContainers(all: readonly ServiceContainer[]): LabPlan | undefined {
-  const serviceOf = ({ Config }: ServiceContainer) => Config.Labels[COMPOSE_LABELS.service] ?? '';
   const projectOf = ({ Config }: ServiceContainer) => Config.Labels[COMPOSE_LABELS.project] ?? '';
-  const usual = composePlan();
+  const largest = composePlan(undefined, 'ipv4', EXTRA_NODES);
   const members = all
-    .filter((container) => usual.members.some(({ name }) => name === serviceOf(container)))
+    .filter((container) => largest.members.some(({ name }) => name === serviceOf(container)))
     .toSorted(
       (a, b) => Number(b.State.Running) - Number(a.State.Running) || b.Created.localeCompare(a.Created),
     );
@@ -79,10 +112,10 @@ export function planOfContainers(all: readonly ServiceContainer[]): LabPlan | un
   if (first === undefined) return undefined;
   const own = members.filter((container) => projectOf(container) === projectOf(first));
   const words = own.flatMap(({ Config }) => Config.Cmd ?? []);
-  const plan =
-    IP_FAMILIES.map((family) => composePlan(undefined, family)).find(({ serviceCidr }) =>
-      words.includes(`--service-cluster-ip-range=${serviceCidr}`),
-    ) ?? usual;
+  const family = IP_FAMILIES.find((each) =>
+    words.includes(`--service-cluster-ip-range=${composePlan(undefined, each).serviceCidr}`),
+  );
+  const plan = composePlan(undefined, family, own.map(serviceOf));
   return {
     ...plan,
     compose: {

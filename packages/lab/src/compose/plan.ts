@@ -31,8 +31,18 @@ export const COMPOSE_PORTS: readonly { readonly port: number; readonly variable?
   ...[0, 1, 2].map((index) => ({ port: FIRST_STORE_PORT + index })),
 ];
 
-/** Returns the plan of the lab that `docker-compose.yml` describes: the default lab, with members that address each other by host name. */
-export function composePlan(apiPort = API_PORT, ipFamily: LabIpFamily = 'ipv4'): LabPlan {
+/** The nodes that only run if the user names them, as in `docker compose up -d node-4`. */
+export const EXTRA_NODES: readonly string[] = ['node-4', 'node-5'];
+
+/**
+ * Returns the plan of the lab that `docker-compose.yml` describes: the default lab and these extra nodes, with
+ * members that address each other by host name.
+ */
+export function composePlan(
+  apiPort = API_PORT,
+  ipFamily: LabIpFamily = 'ipv4',
+  extraNodes: readonly string[] = [],
+): LabPlan {
   const ports = [FIRST_STORE_PORT, FIRST_STORE_PORT + 1, FIRST_STORE_PORT + 2].values();
   const allocate = {
     port: () => ports.next().value ?? 0,
@@ -46,12 +56,14 @@ export function composePlan(apiPort = API_PORT, ipFamily: LabIpFamily = 'ipv4'):
     name: COMPOSE_LAB,
     driver: 'docker',
     timings: 'lab',
-    nodes: 3,
+    nodes: 3 + EXTRA_NODES.length,
     etcd: 3,
     apiservers: 2,
     nodeCpu: '4',
     nodeMemory: '4Gi',
     ipFamily,
   } as const;
-  return planLab(request, allocate);
+  const plan = planLab(request, allocate);
+  const members = plan.members.filter(({ name }) => !EXTRA_NODES.includes(name) || extraNodes.includes(name));
+  return { ...plan, members };
 }

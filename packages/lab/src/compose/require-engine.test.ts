@@ -42,7 +42,7 @@ test('every service that keeps running has a log limit', () => {
     { logging?: { options: Record<string, string> } }
   >;
   const unlimited = Object.keys(services).filter((name) => !services[name]?.logging?.options['max-size']);
-  assert.deepEqual(unlimited, ['init', 'kubectl']);
+  assert.deepEqual(unlimited, ['init', 'kubectl', 'kubelab', 'shell']);
 });
 
 test('an engine whose host network is not the machine gets a notice about node ports', () => {

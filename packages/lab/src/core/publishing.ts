@@ -21,6 +21,17 @@ export const NODE_PORTS_MARKER = 'has-node-ports';
 /** The service in `docker-compose.yml` that publishes node ports. It is not a member of the lab. */
 export const COMPOSE_PUBLISHER = 'publisher';
 
+/**
+ * A file in the configuration folder of Compose's publisher, with a JSON array of `PortMapping`. It lists the
+ * ports of the project's containers, which must stay free while their container is stopped.
+ */
+export const COMPOSE_PORTS_FILE = 'container-ports.json';
+
+export interface PortMapping {
+  readonly hostPort: number;
+  readonly containerPort: number;
+}
+
 export function publishingOf(plan: LabPlan): Publishing {
   return describeLab(plan).hasPodNetwork ? (plan.publishServices ?? 'none') : 'none';
 }

@@ -8,7 +8,7 @@ export {
   unmetRequirements,
   workTogether,
 } from '../core/combinations.ts';
-export { COMPOSE_LAB, COMPOSE_PORTS, composePlan } from '../compose/plan.ts';
+export { COMPOSE_LAB, COMPOSE_PORTS, composePlan, EXTRA_NODES } from '../compose/plan.ts';
 export * from '../core/addon-pods.ts';
 export * from '../core/built-in-addons.ts';
 export {

@@ -22,8 +22,10 @@ import type { Save } from './save-folder.ts';
 import {
   laterNodes,
   removedNodes,
+  requireSavedNodes,
   restoreMarks,
   withoutLaterNodes,
+  withPresentNodes,
   withRemovedNodes,
 } from './saved-nodes.ts';
 import type { Revived } from './site.ts';
@@ -53,6 +55,7 @@ export async function resetLab(
   save: Save,
   { tell, undo, completion, onHold, ...options }: ResetLabOptions,
 ): Promise<ResetOutcome & { readonly undo: string | undefined }> {
+  requireSavedNodes(opened, save);
   const site = labSite(opened);
   let saved = await site.saves.objectsOf(save);
   await using room = new Room(opened, tell);
@@ -89,7 +92,12 @@ export async function resetLab(
     const wereReady = names.filter((name) => isNodeReady(nodeOf(saved.get(NODES + name))));
     revived.push(...wereReady.map((name) => ({ name, wasDown: false })));
   };
+  const keepPresentNodes = async () => {
+    if (!describeLab(lab.plan).managesMembers)
+      saved = withPresentNodes(saved, await new StoreCopy(store).read(NODES));
+  };
   const putBack = async () => {
+    await keepPresentNodes();
     const removed = removedNodes(lab, save);
     if (removed.length > 0) {
       // The Node objects are restored first, so that the nodes get their former pod CIDRs.
@@ -130,6 +138,7 @@ export async function resetLab(
       checksNow && fault === undefined ? await new StoreCopy(store, completion.needs).read() : new Map();
     saved = await completion.complete(saved, live);
   }
+  if (checksNow && fault === undefined) await keepPresentNodes();
 
   const dataCount = changed.volumes.length + changed.folders.length;
   const discarded = later.map(({ name }) => name);

@@ -1,6 +1,7 @@
 /** Adds and removes nodes so that a lab has the same nodes as a save. */
 import { isDeepStrictEqual } from 'node:util';
-import { describeLab } from '../core/description.ts';
+import { EXTRA_NODES } from '../compose/plan.ts';
+import { describeLab, requireManagedMembers } from '../core/description.ts';
 import { withMarks } from '../core/node-marks.ts';
 import { nodeNumber } from '../core/node-names.ts';
 import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
@@ -11,10 +12,15 @@ import { claimPlan } from '../folder/allocate.ts';
 import { claimOf, writeClaim } from '../folder/claims.ts';
 import { recordedMarks, recordMarks } from '../folder/node-files.ts';
 import { inTurns } from '../operate.ts';
+import { nodeOf, NODES, type Objects, type Stored } from './core/objects.ts';
 import type { Save } from './save-folder.ts';
 
-/** Returns the nodes that were added since the save. */
+/**
+ * Returns the nodes that were added since the save, and that a reset removes. A Compose lab keeps them,
+ * because an undo could not create their containers again.
+ */
 export function laterNodes({ plan }: OpenLab, save: Save): MemberPlan[] {
+  if (!describeLab(plan).managesMembers) return [];
   return membersOf(plan, 'node').filter(({ name }) => !(name in save.nodes));
 }
 
@@ -32,6 +38,25 @@ export async function withoutLaterNodes(lab: OpenLab, save: Save): Promise<OpenL
 export function removedNodes({ plan }: OpenLab, save: Save): string[] {
   const present = new Set(plan.members.map(({ name }) => name));
   return Object.keys(save.nodes).filter((name) => !present.has(name));
+}
+
+/** Throws if the save has nodes that only Compose can create again. */
+export function requireSavedNodes(lab: OpenLab, save: Save): void {
+  const removed = removedNodes(lab, save);
+  if (removed.length > 0)
+    requireManagedMembers(
+      lab.plan,
+      `recreate ${removed.join(' and ')} of the save`,
+      (compose) => `run "${compose} up -d ${removed.join(' ')}", and then reset again`,
+    );
+}
+
+/** Adds the Nodes that have registered since the save to its objects, because their kubelets keep running. */
+export function withPresentNodes(saved: Objects, present: Objects): Objects {
+  const uidOf = (stored: Stored | undefined) => nodeOf(stored)?.metadata.uid;
+  const isNew = ([key, node]: [string, Stored]) =>
+    EXTRA_NODES.includes(key.slice(NODES.length)) && uidOf(node) !== uidOf(saved.get(key));
+  return new Map([...saved, ...[...present].filter(isNew)]);
 }
 
 /** Adds the nodes that were removed since the save back to the plan, with their saved settings. It does not start them. */

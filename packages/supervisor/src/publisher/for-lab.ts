@@ -1,9 +1,19 @@
+import { watch } from 'node:fs';
 import { join } from 'node:path';
-import type { Surroundings } from '@kubelab/component-base';
+import { harmless, type Surroundings } from '@kubelab/component-base';
+import { readJsonFile } from '@kubelab/component-base/durable-files';
 import type { LabFolder } from '@kubelab/lab';
 import { ApiClient, readTlsFiles } from '@kubelab/lab/api';
 import { claimOf } from '@kubelab/lab/folder';
-import { balancerOf, fromHost, membersOf, publishingOf, tunnelPortOf } from '@kubelab/lab/plan';
+import {
+  balancerOf,
+  COMPOSE_PORTS_FILE,
+  fromHost,
+  membersOf,
+  type PortMapping,
+  publishingOf,
+  tunnelPortOf,
+} from '@kubelab/lab/plan';
 import { Publisher } from './publisher.ts';
 import { dialDirectly, dialThroughTunnel } from './tunnel.ts';
 
@@ -32,13 +42,33 @@ export async function publishLab(
   return new Publisher({ api: new ApiClient(pki, 'members'), server, clock, log }, settings, dial);
 }
 
-/** Starts publishing the node ports of a Compose lab. The engine's network namespace has a route to the nodes. */
+/**
+ * Starts publishing the node ports of a Compose lab, and returns the function that stops it. The engine's
+ * network namespace has a route to the nodes.
+ */
 export function publishNodePorts(
   server: string,
-  pki: string,
+  config: string,
   surroundings: Pick<Surroundings, 'clock' | 'log'>,
-): Publisher {
-  const connection = { ...surroundings, api: new ApiClient(pki, 'members'), server };
-  const settings = { publishing: 'node-ports', reserved: [], mappings: [] } as const;
-  return new Publisher(connection, () => Promise.resolve(settings), dialDirectly);
+): () => void {
+  const connection = { ...surroundings, api: new ApiClient(join(config, 'pki'), 'members'), server };
+  const settings = async () => {
+    const mappings = (await readJsonFile<PortMapping[]>(join(config, COMPOSE_PORTS_FILE))) ?? [];
+    return {
+      publishing: 'node-ports',
+      reserved: mappings.map(({ hostPort }) => hostPort),
+      mappings,
+    } as const;
+  };
+  const publisher = new Publisher(connection, settings, dialDirectly);
+
+  // A container that has just been given a port starts soon after the file has changed.
+  const watcher = watch(config, (_event, name) => {
+    if (name === COMPOSE_PORTS_FILE)
+      publisher.sync().catch(harmless('the ports are closed before the API is read'));
+  });
+  return () => {
+    watcher.close();
+    publisher.stop();
+  };
 }

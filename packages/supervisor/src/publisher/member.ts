@@ -11,7 +11,11 @@ const flags = {
     type: 'string',
     description: 'the URL of the API server; Compose uses it instead of --lab-folder',
   },
-  'pki-dir': { type: 'string', default: '/etc/kubelab/pki', description: 'the certificates for --server' },
+  'config-dir': {
+    type: 'string',
+    default: '/etc/kubelab',
+    description: 'the folder with the certificates for --server, and the ports that containers use',
+  },
 } as const;
 
 /**
@@ -22,11 +26,8 @@ export const publisher: ComponentOptions<typeof flags> = {
   name: 'publisher',
   summary: "Serves the node ports and load balancer ports of a lab's Services on loopback.",
   flags,
-  async start({ flags: { 'lab-folder': path, server, 'pki-dir': pki }, clock, log, onStop, stop }) {
-    if (server !== undefined) {
-      const running = publishNodePorts(server, pki, { clock, log });
-      return onStop(() => running.stop());
-    }
+  async start({ flags: { 'lab-folder': path, server, 'config-dir': config }, clock, log, onStop, stop }) {
+    if (server !== undefined) return onStop(publishNodePorts(server, config, { clock, log }));
     if (path === undefined) throw new UsageError('--lab-folder or --server is required');
 
     const folder = new LabFolder(basename(path), dirname(path));

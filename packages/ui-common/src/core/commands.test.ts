@@ -14,6 +14,8 @@ test('a command names its lab, unless that is the default one', () => {
 test('under Compose, a command runs in a container', () => {
   const compose = { lab: 'lab', launcher: COMPOSE_KUBELAB };
   assert.equal(commandFor(compose, 'kubelab reset a'), 'docker compose run --rm kubelab reset a');
+  assert.equal(commandFor(compose, 'kubelab up --nodes 1'), 'docker compose up -d node-4');
+  assert.equal(commandFor(compose, 'kubelab down'), 'docker compose down -v');
   assert.equal(commandFor(compose, 'kubectl cordon n'), 'docker compose run --rm kubectl cordon n');
   assert.equal(
     commandFor(compose, "kubectl apply -f - <<'EOF'\na: b\nEOF"),

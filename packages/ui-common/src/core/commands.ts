@@ -18,6 +18,9 @@ export function commandFor({ lab, launcher }: CommandTarget, command: string): s
   const [, program, rest = ''] = /^(kubelab|kubectl)( .*)$/s.exec(command) ?? [];
   if (program === undefined) return command;
   if (launcher === COMPOSE_KUBELAB) {
+    if (/^kubelab up\b/.test(command))
+      return `docker compose up -d${command.includes(' --nodes') ? ' node-4' : ''}`;
+    if (/^kubelab down\b/.test(command)) return 'docker compose down -v';
     // Compose cannot allocate a terminal for a command that reads a here-document.
     return `${COMPOSE_RUN}${/^.* <</.test(command) ? ' -T' : ''} ${command}`;
   }

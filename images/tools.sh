@@ -1,0 +1,40 @@
+#!/bin/sh
+# The entry point of Compose's services "kubelab", "kubectl" and "shell": tools.sh kubelab|kubectl|shell ARGUMENT...
+# It runs the tool as the owner of the clone, so that the files that it writes belong to that user.
+set -e
+tool=$1
+shift
+
+project=$KUBELAB_COMPOSE_FOLDER
+uid=$(stat -c %u "$project/docker-compose.yml") gid=$(stat -c %g "$project/docker-compose.yml")
+groups=$(stat -c %g /var/run/docker.sock 2>/dev/null || echo "$gid")
+
+# The home folder keeps Helm, its repositories, kubectl's cache and the shell's history between two containers.
+export HOME="$project/lab/home" KUBECONFIG="$project/lab/kubeconfig"
+[ -f "$KUBECONFIG" ] || [ -d "$HOME" ] || HOME=/tmp
+
+case $tool in
+  kubelab) set -- sh /kubelab/images/member.sh kubelab "$@" ;;
+  kubectl) set -- kubectl "$@" ;;
+  shell)
+    printf '#!/bin/sh\nexec sh /kubelab/images/member.sh kubelab "$@"\n' >/usr/local/bin/kubelab
+    printf '#!/bin/sh\nexec kubelab helm "$@"\n' >/usr/local/bin/helm
+    chmod 755 /usr/local/bin/kubelab /usr/local/bin/helm
+    # Helm may not be downloaded yet, so its completion is loaded at the first Tab.
+    mkdir -p /usr/local/share/bash-completion/completions
+    echo 'eval "$(helm completion bash </dev/null 2>/dev/null)"' >/usr/local/share/bash-completion/completions/helm
+    cat >>/etc/bash.bashrc <<'RC'
+. /usr/share/bash-completion/bash_completion
+eval "$(kubectl completion bash)"
+. /kubelab/packages/cli/src/completion/shells/kubelab.bash
+PS1='kubelab:\w\$ '
+RC
+    export KUBELAB_COMPOSE_SHELL=1
+    [ $# -gt 0 ] || set -- bash
+    ;;
+esac
+
+# With "docker compose run --user", the user has already been chosen.
+[ "$(id -u)" = 0 ] || exec "$@"
+grep -q "^[^:]*:[^:]*:$uid:" /etc/passwd || echo "user:x:$uid:$gid::$HOME:/bin/bash" >>/etc/passwd
+exec setpriv --reuid="$uid" --regid="$gid" --groups="$groups" "$@"
