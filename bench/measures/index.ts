@@ -1,7 +1,9 @@
 import type { Measure } from '../core/measure.ts';
 import { api } from './api.ts';
 import { beside } from './beside.ts';
+import { compose, demo } from './compose.ts';
 import { crashtest } from './crashtest.ts';
+import { detect, detectCompose } from './detect.ts';
 import { growth } from './growth.ts';
 import { heal } from './heal.ts';
 import { hour, idle } from './idle.ts';
@@ -32,6 +34,10 @@ export const measures: readonly Measure[] = [
   podCpu,
   leader,
   heal,
+  detect,
+  detectCompose,
+  demo,
+  compose,
   pull,
   lesson,
   reset,

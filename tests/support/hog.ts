@@ -17,3 +17,23 @@ export function startHog(processes: number, forMs: number): { stop(): void } {
   );
   return { stop: () => children.forEach((child) => child.kill('SIGKILL')) };
 }
+
+/**
+ * Keeps all cores and the disk busy for at most `forMs`, with loops and with writers that sync files in `folder`.
+ * Each has its own session, because Linux may give all processes of a session a single share of the CPU.
+ */
+export function loadMachine(loops: number, writers: number, folder: string, forMs: number): Disposable {
+  const work = [
+    ...Array.from({ length: loops }, () => ':'),
+    ...Array.from({ length: writers }, (_, at) => `dd if=/dev/zero of=load-${at} bs=1M count=64 conv=fsync`),
+  ];
+  const children = work.map((step) =>
+    spawn('timeout', [String(forMs / 1000), 'sh', '-c', `while :; do ${step}; done`], {
+      cwd: folder,
+      stdio: 'ignore',
+      detached: true,
+    }),
+  );
+  // `timeout` passes the signal on to its children.
+  return { [Symbol.dispose]: () => children.forEach((child) => child.kill()) };
+}
