@@ -1,9 +1,9 @@
 import { errorMessage, nearest, UsageError, withSourceLines } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
-import { COMPONENTS, mountedProject, runComponentHere } from '@kubelab/lab/self';
+import { COMPONENTS, runComponentHere } from '@kubelab/lab/self';
 import { COMMON } from './command.ts';
 import { COMMANDS, FOR_ANY_VERSION, usage } from './commands/index.ts';
-import { insteadInCompose, worksInCompose } from './core/compose-commands.ts';
+import { insteadInCompose, isAvailable } from './compose-commands.ts';
 import { toHostEngine } from './core/docker-env.ts';
 import { commandFirst } from './core/leading-flags.ts';
 import { hintForOtherTools } from './core/other-tools.ts';
@@ -23,7 +23,7 @@ export async function main(argv: readonly string[]): Promise<number> {
     process.stdout.write(forCompose(usage()));
     return name === '' ? 2 : 0;
   }
-  if (COMPONENTS.includes(name) && mountedProject() === undefined) {
+  if (COMPONENTS.includes(name) && isAvailable(name)) {
     await runComponentHere(name, rest);
     return 0;
   }
@@ -72,11 +72,7 @@ async function runCommand(argv: readonly string[]): Promise<number> {
   const otherName = hintForOtherTools(argv);
   if (otherName !== undefined)
     throw new UsageError(`unknown command "${argv.slice(0, 2).join(' ')}"`, otherName);
-  if (
-    mountedProject() !== undefined &&
-    !worksInCompose(name) &&
-    (load !== undefined || COMPONENTS.includes(name))
-  )
+  if (!isAvailable(name) && (load !== undefined || COMPONENTS.includes(name)))
     throw new UsageError(`the command "${name}" is not available under Compose`, insteadInCompose(name));
   if (load === undefined) {
     const near = nearest(name, [...Object.keys(COMMANDS), ...COMPONENTS]);

@@ -1,6 +1,6 @@
-import { COMPONENTS, mountedProject } from '@kubelab/lab/self';
+import { COMPONENTS } from '@kubelab/lab/self';
 import type { Command, CommandTable } from '../command.ts';
-import { worksInCompose } from '../core/compose-commands.ts';
+import { isAvailable } from '../compose-commands.ts';
 
 /** Builds the command table entries for the commands that a module exports. The module is only loaded when one of them is run. */
 function from<Name extends string>(
@@ -131,9 +131,8 @@ export const FOR_ANY_VERSION: readonly string[] = [
 const WITH_UPSTREAM = ['etcd-lite', 'apiserver', 'scheduler', 'controller-manager', 'kubelet', 'kube-proxy'];
 
 export function usage(): string {
-  const isCompose = mountedProject() !== undefined;
   const groups = Object.entries(GROUPS).flatMap(([heading, commands]) => {
-    const rows = Object.entries(commands).filter(([name]) => !isCompose || worksInCompose(name));
+    const rows = Object.entries(commands).filter(([name]) => isAvailable(name));
     const lines = rows.map(([name, { summary }]) => `  ${name.padEnd(13)}${summary}`);
     return lines.length === 0 ? [] : [`${heading}:`, ...lines, ''];
   });
@@ -152,7 +151,7 @@ export function usage(): string {
     'Usage: kubelab <command> [flags]',
     '',
     ...groups,
-    ...(isCompose ? [] : programs),
+    ...(COMPONENTS.every(isAvailable) ? programs : []),
     'A "member" is a node or component of a lab, such as node-1 or etcd-2.',
     'Run "kubelab <command> --help" for more information about a command.',
     '',

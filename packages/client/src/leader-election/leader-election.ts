@@ -180,10 +180,11 @@ class Elector {
     const { client, namespace, name, identity, clock, annotations } = this.#options;
     const spec = claim(seen?.lease.spec, identity, leaseDurationMs, clock.now());
     const limit = { timeoutMs: this.#timeoutMs };
+    // LE-2: the update includes the resourceVersion that was read.
     const lease =
       seen === undefined
         ? await client.create(Lease, { metadata: { name, namespace }, spec }, limit)
-        : await client.update(Lease, annotated({ ...seen.lease, spec }, annotations?.()), limit); // LE-2: the update includes the resourceVersion that was read
+        : await client.update(Lease, annotated({ ...seen.lease, spec }, annotations?.()), limit);
     this.#seen = { lease, atMs: clock.monotonic() };
   }
 }

@@ -1,8 +1,8 @@
 import type { LabIpFamily } from '../core/settings.ts';
-import { COMPOSE_LAB, type LabPlan } from '../core/plan.ts';
+import { COMPOSE_LAB, EXTRA_NODES, type LabPlan } from '../core/plan.ts';
 import { planLab } from '../core/planning.ts';
 
-export { COMPOSE_LAB };
+export { COMPOSE_LAB, EXTRA_NODES };
 
 /**
  * The default host ports of the Compose lab. They are constants, because a Compose file cannot search for free ports. An environment
@@ -30,9 +30,6 @@ export const COMPOSE_PORTS: readonly { readonly port: number; readonly variable?
     .map(([variable = '', port]) => ({ port: Number(port), variable })),
   ...[0, 1, 2].map((index) => ({ port: FIRST_STORE_PORT + index })),
 ];
-
-/** The nodes that only run if the user names them, as in `docker compose up -d node-4`. */
-export const EXTRA_NODES: readonly string[] = ['node-4', 'node-5'];
 
 /**
  * Returns the plan of the lab that `docker-compose.yml` describes: the default lab and these extra nodes, with

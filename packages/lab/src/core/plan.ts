@@ -230,6 +230,8 @@ export function fromHost(plan: LabPlan, member: MemberPlan, port: string): strin
 
 /** The name of the Compose lab, and of its folder beside `docker-compose.yml`. */
 export const COMPOSE_LAB = 'lab';
+/** The nodes of the Compose lab that only run if the user names them, as in `docker compose up -d node-4`. */
+export const EXTRA_NODES: readonly string[] = ['node-4', 'node-5'];
 
 const SMALL_LAB_NODES_MAX = 100;
 

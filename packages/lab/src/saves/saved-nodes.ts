@@ -1,10 +1,9 @@
 /** Adds and removes nodes so that a lab has the same nodes as a save. */
 import { isDeepStrictEqual } from 'node:util';
-import { EXTRA_NODES } from '../compose/plan.ts';
 import { describeLab, requireManagedMembers } from '../core/description.ts';
 import { withMarks } from '../core/node-marks.ts';
 import { nodeNumber } from '../core/node-names.ts';
-import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
+import { EXTRA_NODES, type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
 import { planMember, requestOf } from '../core/planning.ts';
 import { sharedProcessOf } from '../core/shared-processes.ts';
 import type { OpenLab } from '../drivers/driver.ts';

@@ -1,4 +1,5 @@
-/** Says which commands work in Compose's `kubelab` service, and what to do instead of the others. Pure. */
+/** Says which commands work in Compose's `kubelab` service, and what to do instead of the others. */
+import { mountedProject } from '@kubelab/lab/self';
 
 const SUPPORTED: readonly string[] = [
   'demo open kubectl helm load cache shell cp docker status logs why trace record export-logs',
@@ -21,8 +22,9 @@ const INSTEAD: Readonly<Record<string, string>> = {
   kubeconfig: KUBECONFIG,
 };
 
-export function worksInCompose(command: string): boolean {
-  return SUPPORTED.includes(command);
+/** Reports whether a command or program can run in this process. */
+export function isAvailable(command: string): boolean {
+  return mountedProject() === undefined || SUPPORTED.includes(command);
 }
 
 export function insteadInCompose(command: string): string {
