@@ -4,23 +4,29 @@ import { join } from 'node:path';
 
 const FLAG_LINE = /^ {2}(--\S+)(?: (\w+))? {3,}(.*)$/;
 
+/** The pages mention these flags once, instead of for each command. */
+const COMMON_FLAG = /^ {2}(--help |--name string +the name of the lab \(default lab\)$)/;
+
 /** Escapes the characters that Markdown would read as HTML, emphasis, links, formulas or table cells. */
 const escaped = (text: string): string => text.replaceAll(/[\\<*[|$]/g, '\\$&');
 
 const preformatted = (lines: readonly string[]): string => ['```text', ...lines, '```'].join('\n');
 
 function flagTable(lines: readonly string[]): string {
-  const rows = lines.map((line) => {
+  const ownLines = lines.filter((line) => !COMMON_FLAG.test(line));
+  if (ownLines.length === 0) return '';
+
+  const rows = ownLines.map((line) => {
     const [, name, type = 'boolean', description = ''] = FLAG_LINE.exec(line) ?? [];
     if (name === undefined) throw new Error(`cannot parse this line of a help text: ${line}`);
-    return `| \`${name}\` | ${type} | ${escaped(description)} |`;
+    return `| \`${name}\` | ${type} | ${escaped(description.replace(' (default false)', ''))} |`;
   });
   return ['| Flag | Type | Description |', '| --- | --- | --- |', ...rows].join('\n');
 }
 
 function paragraphToMarkdown(paragraph: string): string {
   const lines = paragraph.split('\n');
-  if (lines[0] === 'Flags:') return lines.length > 1 ? flagTable(lines.slice(1)) : '';
+  if (lines[0] === 'Flags:') return flagTable(lines.slice(1));
   if (paragraph.startsWith('Usage: '))
     return preformatted(lines.map((line) => line.replace('Usage:', '').trim()));
   // Indented lines are examples or aligned columns.

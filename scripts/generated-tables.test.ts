@@ -24,9 +24,10 @@ test('withTables regenerates an outdated table in a document, and throws for an 
   assert.throws(() => withTables(page('other')), /no generated table "other"/);
 });
 
-test("helpToMarkdown converts a command's help to a section with a table of flags, and escapes special characters", () => {
+test("helpToMarkdown converts a command's help to a section with a table of its own flags, and escapes special characters", () => {
   const help = helpText('kubelab x <a|b>', 'Prints <a>.', {
-    all: { type: 'boolean', description: 'include *' },
+    all: { type: 'boolean', default: false, description: 'include *' },
+    name: { type: 'string', default: 'lab', description: 'the name of the lab' },
     wait: { type: 'duration', default: 2000, description: 'a|b' },
   });
   assert.deepEqual(helpToMarkdown('x', help).split('\n').filter(Boolean), [
