@@ -108,8 +108,8 @@ suite('commit f6629346', { skip: withoutKubectl || (await commitMissing('f662934
     const edited = join(lab.folder, 'data/node-1/etc/kubernetes/manifests/kube-scheduler.json');
     await writeFile(edited, (await readFile(edited, 'utf8')).replace('"tier"', '"mine": "yes", "tier"'));
 
-    await lab.ok(['start'], slow);
     await lab.ok(['reset', 'old'], slow);
+    await lab.ok(['start'], slow);
     assert.deepEqual(
       (await onNode('ls /etc/kubernetes/manifests')).trim().split('\n'),
       ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'].map((name) => `${name}.yaml`),

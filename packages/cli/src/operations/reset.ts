@@ -1,5 +1,5 @@
 import { errorMessage, UsageError } from '@kubelab/component-base';
-import { type OpenLab, openLab } from '@kubelab/lab';
+import { migrateFiles, type OpenLab, openLab, readMigrated } from '@kubelab/lab';
 import { describeLab, hasIngressOff, runsInPods } from '@kubelab/lab/plan';
 import { FIRST_READY, labSite, resetLab, takeTurn, type UndoOptions } from '@kubelab/lab/saves';
 import { adminClient } from '../cluster/clients.ts';
@@ -35,9 +35,12 @@ export async function resetToSave(name: string, options: ResetOptions, { warn }:
   const { saves } = labSite(opened);
   await awaitFinisher(opened.folder, warn);
   await using _turn = await takeTurn(saves.path, () => warn(WAITING));
+  const save = await saves.read(options.save);
+  // A reset starts a stopped lab, so it migrates it as `start` does.
+  await readMigrated(opened.folder);
   // Open the lab again, because another reset may have changed the plan in the meantime.
   const lab = await openLab(name);
-  const save = await saves.read(options.save);
+  await migrateFiles(lab);
   options.onStart?.();
 
   const outcome = await resetLab(lab, save, {

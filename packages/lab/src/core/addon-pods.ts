@@ -16,7 +16,7 @@ export const ADDON_PROGRAMS = {
 export type PodAddon = keyof typeof ADDON_PROGRAMS;
 
 export interface AddonPods {
-  /** The add-ons that run in pods. Absent if there are none, as in all labs that were created by earlier versions. */
+  /** The add-ons that run in pods. Absent if there are none. */
   readonly addonPods?: readonly PodAddon[] | undefined;
 }
 

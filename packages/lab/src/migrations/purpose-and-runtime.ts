@@ -6,8 +6,8 @@ export const purposeAndRuntime: Migration = {
   onRead(stored) {
     const { isNotForLessons, ...plan } = stored as LabPlan & { readonly isNotForLessons?: true };
     const hasLessonNode = plan.members.some(({ name }) => name === LESSON_NODES[0]);
-    const { runtime = 'docker', isForLessons = hasLessonNode && !isNotForLessons }: Partial<LabPlan> = plan;
+    const defaults = { runtime: 'docker', isForLessons: hasLessonNode && !isNotForLessons } as const;
 
-    return { ...plan, runtime, isForLessons };
+    return { ...defaults, ...plan };
   },
 };
