@@ -879,7 +879,7 @@ export const CLUSTER_CASES: Record<string, Case> = {
       'kubelab kill node-2',
     ],
     ask: 'node/node-2',
-    answer: /gone for good[^]*the data of claim volume-lost\/d-x-0 is lost/,
+    answer: /gone for good[^]*the data of claim [^.]*volume-lost\/d-x-0[^.]* is lost/,
     fix: [
       'k taint node node-2 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
       ['pod/x-0', /is waiting for a volume[^]*delete the claim and then its pod/],

@@ -177,7 +177,7 @@ export async function checkAddresses(
         address.isPortImplied === true && ports.length > 1 && line === undefined && isPodReady(pod);
       found.wrong.push({
         ...because('address', answer, evidence, next),
-        weight: mayChoose ? 'warning' : undefined,
+        weight: mayChoose ? 'note' : undefined,
       });
     } else if (!isOwn(service)) {
       call(address, service);
