@@ -17,6 +17,7 @@ const skip = findBrowser() === undefined ? 'no Chromium on PATH' : await lessons
 /** Repairs the application of the lesson `troubleshooting`. Set `KUBELAB_TEST_SCREENSHOTS` to a folder to see it. */
 suite('problems and request paths in the dashboard', { skip }, () => {
   const lab = new TestLab('problems');
+  lab.leavesFaults = true;
   let browser: Browser;
   let page: Page;
   before(async () => {

@@ -46,6 +46,7 @@ const skip =
 
 suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
   const lab = new TestLab('paths');
+  lab.leavesFaults = true;
   let asker: Asker;
   let nodes: string[];
 

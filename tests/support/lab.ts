@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { keepForFailure } from './kept-logs.ts';
 import { noteRestart, searchLabLogs } from './logged-errors.ts';
+import { assertNoFalseAlarms } from './why.ts';
 
 export const ROOT = resolve(import.meta.dirname, '../..');
 
@@ -58,6 +59,8 @@ export class TestLab {
   readonly name: string;
   readonly home: string;
   kubectlPath = 'kubectl';
+  /** Set this if the tests leave a fault that the status of pods and Services does not show, such as a wrong Ingress. */
+  leavesFaults = false;
 
   constructor(purpose: string, name = ownName(purpose)) {
     this.name = name;
@@ -119,9 +122,14 @@ export class TestLab {
     return JSON.parse(await this.ok(['status', '--json'])) as LabStatusJson;
   }
 
+  /** Removes the lab. Fails afterwards if `kubelab why` had raised an alarm about a healthy application in it. */
   async remove(): Promise<void> {
-    await this.kubelab(['down']);
-    rmSync(this.home, { recursive: true, force: true });
+    try {
+      if (!this.leavesFaults) await assertNoFalseAlarms(this);
+    } finally {
+      await this.kubelab(['down']);
+      rmSync(this.home, { recursive: true, force: true });
+    }
   }
 }
 

@@ -93,6 +93,7 @@ suite('kubelab why explains Forbidden', {
   skip: installedKubectls([]).size === 0 && 'no kubectl is installed',
 }, () => {
   const lab = new TestLab('forbidden');
+  lab.leavesFaults = true;
   let asker: Asker;
   before(async () => {
     await lab.ok(['up', '--light', '--driver', 'hollow', '--nodes', '1']);

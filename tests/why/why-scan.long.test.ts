@@ -29,6 +29,7 @@ const skip =
 
 suite('kubelab why without an object', { skip, timeout: 1_800_000 }, () => {
   const lab = new TestLab('why-scan');
+  lab.leavesFaults = true;
   let asker: Asker;
   before(async () => {
     const flags = ['--light', '--nodes', '2', '--timings', 'kubernetes'];

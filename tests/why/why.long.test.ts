@@ -29,6 +29,7 @@ const withoutKubectl = installedKubectls([]).size === 0 && 'no kubectl is instal
 
 suite('kubelab why in a hollow lab', { skip: withoutKubectl, timeout: 900_000 }, () => {
   const lab = new TestLab('why');
+  lab.leavesFaults = true;
   let asker: Asker;
   before(async () => {
     await lab.ok(['up', '--light', '--driver', 'hollow', '--nodes', '2']);
@@ -169,6 +170,7 @@ const skip =
 
 suite('kubelab why with real containers', { skip, timeout: 900_000 }, () => {
   const lab = new TestLab('why-real');
+  lab.leavesFaults = true;
   const archive = join(lab.home, 'web.tar');
   let asker: Asker;
   before(async () => {
