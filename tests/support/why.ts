@@ -4,13 +4,22 @@ import { existsSync } from 'node:fs';
 import { eventually } from '@kubelab/component-base/testing';
 import type { Scan } from '@kubelab/inspect/why';
 import { HEALTH_RESOURCES, healthyNamespaces } from './healthy-namespaces.ts';
-import type { TestLab } from './lab.ts';
+
+/** What the checks need of a `TestLab`. */
+interface Lab {
+  readonly kubeconfig: string;
+  ok(words: readonly string[]): Promise<string>;
+  kubectl(
+    words: readonly string[],
+    options: { timeoutMs: number },
+  ): Promise<{ code: number; stdout: string }>;
+}
 
 /** Long enough for a restarted container to count as recovered. */
 const WAIT_MS = 150_000;
 
 /** Call this wherever a test has shown that an application works. */
-export async function assertWhyIsSilent(lab: TestLab, namespace = 'default'): Promise<void> {
+export async function assertWhyIsSilent(lab: Lab, namespace = 'default'): Promise<void> {
   const isSilent = async () => {
     const { problems, warnings, unread } = await scan(lab, '-n', namespace);
     assert.deepEqual([...problems, ...warnings, ...unread], []);
@@ -20,7 +29,7 @@ export async function assertWhyIsSilent(lab: TestLab, namespace = 'default'): Pr
 }
 
 /** Checks each namespace of a running lab whose objects all report that they are healthy. */
-export async function assertNoFalseAlarms(lab: TestLab): Promise<void> {
+export async function assertNoFalseAlarms(lab: Lab): Promise<void> {
   const isSilent = async () => {
     const healthy = await healthyIn(lab);
     if (healthy.size === 0) return true;
@@ -41,12 +50,12 @@ export async function assertNoFalseAlarms(lab: TestLab): Promise<void> {
   );
 }
 
-async function scan(lab: TestLab, ...scope: string[]): Promise<Scan> {
+async function scan(lab: Lab, ...scope: string[]): Promise<Scan> {
   return JSON.parse(await lab.ok(['why', ...scope, '-o', 'json'])) as Scan;
 }
 
 /** A lab that is stopped, broken or already removed has no healthy application. */
-async function healthyIn(lab: TestLab): Promise<ReadonlySet<string>> {
+async function healthyIn(lab: Lab): Promise<ReadonlySet<string>> {
   if (!existsSync(lab.kubeconfig)) return new Set();
 
   const words = ['get', HEALTH_RESOURCES, '--all-namespaces', '--output=json', '--request-timeout=5s'];
