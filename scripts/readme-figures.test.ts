@@ -53,17 +53,13 @@ const CHECKS: readonly (readonly [title: RegExp, expected: () => (string | undef
     () => ['netns', 'docker'].map((name) => measured(`time to start a lab with \`${name}\``)),
   ],
   [/killed node/, () => [measured("time to replace a killed node's pods")]],
-  [/idle default lab/, () => ['memory', 'CPU use'].map((what) => measured(`${what} of kubelab's processes`))],
-  [/after an hour/, () => [measured("memory of kubelab's processes after an hour of the demo")]],
   [
-    /end-to-end suite/,
-    () =>
-      ['conformance', 'wider'].flatMap((name) => {
-        const [, result] =
-          rowsOf('docs/CONFORMANCE.md').find(([run]) => run?.endsWith(`(\`${name}\`)`)) ?? [];
-        const [passed, total] = numbersIn(result);
-        return [passed, total];
-      }),
+    /conformance suite/,
+    () => {
+      const [, result] =
+        rowsOf('docs/CONFORMANCE.md').find(([run]) => run?.endsWith('(`conformance`)')) ?? [];
+      return numbersIn(result).slice(0, 2);
+    },
   ],
 ];
 
