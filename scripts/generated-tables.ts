@@ -120,8 +120,6 @@ const TABLES: Readonly<Record<string, () => Rows | string>> = {
   'feature-gates-with-effect': gatesWithEffect,
   'feature-gates-without-effect': gatesWithoutEffect,
   'fields-missing-without-warning': () => listedAs('missing-without-warning'),
-  'fields-stored-for-others': () => listedAs('stored-for-others'),
-  'fields-unused-upstream': () => listedAs('unused-upstream'),
   'kind-decisions': () => decisions(KIND),
   metrics: metricReference,
   'minikube-decisions': () => decisions(MINIKUBE),
