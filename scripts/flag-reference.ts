@@ -38,6 +38,24 @@ export function helpToMarkdown(name: string, help: string): string {
   return [`## ${name}`, ...paragraphs.map(paragraphToMarkdown).filter(Boolean)].join('\n\n');
 }
 
+/** Replaces the rows that an earlier section already has with a link to that section. */
+export function withoutRepeatedFlags(sections: readonly string[]): string[] {
+  const firstSection = new Map<string, string>();
+
+  return sections.map((section) => {
+    const lines = section.split('\n');
+    const name = String(lines[0]).replace('## ', '');
+    const rows = lines.filter((line) => line.startsWith('| `--'));
+    const repeated = rows.filter((row) => firstSection.has(row));
+    for (const row of rows) if (!firstSection.has(row)) firstSection.set(row, name);
+
+    const references = [...Map.groupBy(repeated, (row) => firstSection.get(row))].map(
+      ([other, same]) => `As for [${other}](#${other}): ${same.map((row) => row.split(' ')[1]).join(', ')}.`,
+    );
+    return [lines.filter((line) => !repeated.includes(line)).join('\n'), ...references].join('\n\n');
+  });
+}
+
 /** Returns a list of links, followed by one section for each command or component. */
 export function flagReference(subject: 'commands' | 'components'): string {
   const program = join(import.meta.dirname, 'print-help.ts');
@@ -47,5 +65,6 @@ export function flagReference(subject: 'commands' | 'components'): string {
     .slice(1)
     .map((text) => ({ name: text.slice(0, text.indexOf('\n')), help: text.slice(text.indexOf('\n')) }));
   const links = helps.map(({ name }) => `[${name}](#${name})`).join(',\n');
-  return [links, ...helps.map(({ name, help }) => helpToMarkdown(name, help))].join('\n\n');
+  const sections = helps.map(({ name, help }) => helpToMarkdown(name, help));
+  return [links, ...(subject === 'components' ? withoutRepeatedFlags(sections) : sections)].join('\n\n');
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { helpText } from '@kubelab/component-base';
 import { documentPaths, read } from './excerpts.ts';
-import { helpToMarkdown } from './flag-reference.ts';
+import { helpToMarkdown, withoutRepeatedFlags } from './flag-reference.ts';
 import { withTables } from './generated-tables.ts';
 import { metricsIn } from './metric-reference.ts';
 import { sourceFile } from './tidy/source-files.ts';
@@ -40,6 +40,14 @@ test("helpToMarkdown converts a command's help to a section with a table of its 
     '| --- | --- | --- |',
     '| `--all` | boolean | include \\* |',
     '| `--wait` | duration | a\\|b (default 2s) |',
+  ]);
+});
+
+test('withoutRepeatedFlags refers to the first section with the same row, and keeps rows that differ', () => {
+  const first = '## a\n| `--v` | number | verbosity |\n| `--port` | number | 1 |';
+  assert.deepEqual(withoutRepeatedFlags([first, first.replace('## a', '## b').replace('1', '2')]), [
+    first,
+    '## b\n| `--port` | number | 2 |\n\nAs for [a](#a): `--v`.',
   ]);
 });
 

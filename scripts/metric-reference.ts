@@ -15,6 +15,9 @@ const TITLES: Readonly<Record<string, string>> = {
   scheduler: 'Scheduler',
 };
 
+/** The page lists these labels once, instead of for each of cAdvisor's metrics. */
+const CONTAINER_LABELS = ['container', 'id', 'image', 'name', 'namespace', 'pod'];
+
 export interface DescribedMetric {
   readonly type: string;
   readonly name: string;
@@ -60,13 +63,19 @@ export function metricsIn({ path, text }: SourceFile): DescribedMetric[] {
   );
 }
 
+function rowOf({ name, type, labels, help }: DescribedMetric): string {
+  const isCadvisor = CONTAINER_LABELS.every((label) => labels.includes(label));
+  const shown = isCadvisor
+    ? ['*cAdvisor*', ...labels.filter((each) => !CONTAINER_LABELS.includes(each))]
+    : labels;
+  return `| \`${name}\` | ${type} | ${shown.join(', ')} | ${help} |`;
+}
+
 export function metricReference(): string {
   const sources = readSourceFiles(ROOT).filter(({ path, isTest }) => path.startsWith('packages/') && !isTest);
   return [...Map.groupBy(sources, ({ pkg }) => pkg)]
     .flatMap(([pkg, files]) => {
-      const rows = files
-        .flatMap(metricsIn)
-        .map(({ name, type, labels, help }) => `| \`${name}\` | ${type} | ${labels.join(', ')} | ${help} |`);
+      const rows = files.flatMap(metricsIn).map(rowOf);
       const head = [
         `### ${TITLES[pkg] ?? pkg}\n`,
         '| Name | Type | Labels | Description |',
