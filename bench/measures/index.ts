@@ -4,6 +4,7 @@ import { beside } from './beside.ts';
 import { compose, demo } from './compose.ts';
 import { crashtest } from './crashtest.ts';
 import { detect, detectCompose } from './detect.ts';
+import { dashboard } from './dashboard.ts';
 import { growth } from './growth.ts';
 import { heal } from './heal.ts';
 import { hour, idle } from './idle.ts';
@@ -44,6 +45,7 @@ export const measures: readonly Measure[] = [
   crashtest,
   services,
   record,
+  dashboard,
   api,
   trace,
   why,

@@ -25,7 +25,9 @@ suite('removing a node whose pod a PodDisruptionBudget protects', { timeout: 900
 
   test('kubelab remove names the budget, and minikube node delete ignores it', async () => {
     await addNode();
-    const { code, stderr } = await caller.run('kubelab remove $N $NODE --timeout 2s', { env });
+    const refused = await caller.run('kubelab remove $N $NODE', { env });
+    assert.match(refused.stderr, /default\/web has no controller.*"--delete-data"/s);
+    const { code, stderr } = await caller.run('kubelab remove $N $NODE --delete-data --timeout 2s', { env });
     assert.equal(code, 1);
     assert.match(stderr, /still on .*: web\. The disruption budget guard .*"--force"/);
     await sh('minikube node delete m02');

@@ -150,7 +150,7 @@ suite('a node on another machine that runs containers', { skip: unavailable(), t
   });
 
   test('removing a remote node deletes its Node and VXLAN link, and "kubelab down" cleans up the remote machine', async () => {
-    await lab.ok(['remove', FAR]);
+    await lab.ok(['remove', FAR, '--delete-data']);
     assert.equal((await lab.kubectl(['get', 'node', FAR])).code, 1);
     await eventually('the lab has removed the link', async () => {
       const { stdout } = await execute('ip', ['-n', `kubelab-${lab.name}`, 'link', 'show', 'type', 'vxlan']);

@@ -80,7 +80,8 @@ async function prepare(session: Session, lab: Model, command: Command): Promise<
     case 'reconnect':
       return [command.do, ...(command.member === undefined ? [] : [command.member])];
     case 'remove': {
-      const hasData = nodeOf(lab, command.node)?.volume !== undefined;
+      const hasPod = Object.values(lab?.contents.pods ?? {}).some(({ node }) => node === command.node);
+      const hasData = hasPod || nodeOf(lab, command.node)?.volume !== undefined;
       return [
         'remove',
         command.node,

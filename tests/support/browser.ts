@@ -35,3 +35,15 @@ export async function openPage(
   await page.waitForSelector('[data-node]', { timeout: 180_000 });
   return page;
 }
+
+/** Switches the dashboard to a token's user, or back to the administrator, and waits until it has reloaded. */
+export async function signIn(page: Page, token: string | undefined): Promise<void> {
+  const reloaded = page.waitForEvent('load');
+  await page.getByLabel('Current user').click();
+  await page.getByText(token === undefined ? 'Switch back to administrator' : 'Use a token').click();
+  if (token !== undefined) {
+    await page.getByLabel('Token', { exact: true }).fill(token);
+    await page.getByRole('button', { name: 'Sign in' }).click();
+  }
+  await reloaded;
+}

@@ -1,7 +1,10 @@
-/** Logs operations on a lab's members, so that recordings can show them. */
-import { open, readFile, writeFile } from 'node:fs/promises';
+/** Logs operations on a lab's members, so that recordings can show them and the stopwatch can time them. */
+import { randomUUID } from 'node:crypto';
+import { rmSync, unwatchFile, watch, watchFile } from 'node:fs';
+import { appendFile, mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { harmless, ifMissing } from '@kubelab/component-base/errors';
+import { setTimeout as delay } from 'node:timers/promises';
+import { attempt, harmless, ifMissing } from '@kubelab/component-base/errors';
 
 /** The operations on members that the command line and the dashboard offer. */
 export const OPERATIONS = ['kill', 'pause', 'resume', 'start', 'stop', 'cut', 'reconnect'] as const;
@@ -21,15 +24,34 @@ const FILE = 'faults.jsonl';
 const BYTES_MAX = 1024 * 1024;
 const ifUnwritable = harmless('these files only annotate timelines, and operations must work on a full disk');
 
-/** Runs `work`, and logs it with its start time if it succeeds. Errors from writing the log are ignored. */
+/**
+ * Runs `work`, and logs it with its start time if it succeeds. If it is a fault, the stopwatch times the first
+ * member's recovery. Errors from writing the log are ignored.
+ */
 export async function logFault(
   images: string,
   operation: LoggedFault['operation'],
   members: readonly { readonly name: string }[],
   work?: () => Promise<unknown>,
 ): Promise<void> {
-  const fault: LoggedFault = { atMs: Date.now(), operation, members: members.map(({ name }) => name) };
-  await work?.();
+  const names = members.map(({ name }) => name);
+  // Stopping several members is usually the end of the whole lab.
+  const isTimed =
+    operation === 'kill' ||
+    operation === 'pause' ||
+    operation === 'cut' ||
+    (operation === 'stop' && names.length === 1);
+  const settle = isTimed && names[0] !== undefined ? await announce(images, operation, names[0]) : undefined;
+
+  const fault: LoggedFault = { atMs: Date.now(), operation, members: names };
+  try {
+    await work?.();
+  } catch (error) {
+    await settle?.('failed');
+    throw error;
+  }
+
+  await settle?.('done');
   if (members.length > 0 || operation === 'reset')
     await append(join(images, FILE), `${JSON.stringify(fault)}\n`).catch(ifUnwritable);
 }
@@ -68,24 +90,94 @@ export async function loggedResets(images: string): Promise<LoggedReset[]> {
   return lines.map((line) => JSON.parse(line) as LoggedReset);
 }
 
-/** The dashboard notices a fault up to a second late, so it reads the exact time from this file. */
-const LAST_FAULT_FILE = 'last-fault.json';
-
-export interface LastFault {
+/** A fault is logged before it is injected, and again with its outcome. */
+export interface Announcement {
+  readonly id: string;
+  readonly operation: Operation;
   readonly member: string;
-  /** Milliseconds since the Unix epoch. */
-  readonly atMs: number;
+  readonly outcome?: 'done' | 'failed';
 }
 
-/** Records the member and time of the latest fault. Write errors are ignored, so that they do not prevent the fault from being injected. */
-export async function noteFault(images: string, member: string): Promise<void> {
-  await writeFile(join(images, LAST_FAULT_FILE), JSON.stringify({ member, atMs: Date.now() })).catch(
-    ifUnwritable,
+/** What the lab's stopwatch publishes. */
+interface Stopwatches<Timing> {
+  /** The announcements for which the state before the fault has been read. */
+  readonly ready: readonly string[];
+  readonly timings: readonly Timing[];
+}
+
+/** Commands and the stopwatch communicate through files, because a container lab publishes no port for this. */
+const STOPWATCH_FILE = 'stopwatch.json';
+/** The longest time that a fault waits for the stopwatch. */
+export const ANNOUNCEMENT_MS = 5000;
+const READY_POLL_MS = 10;
+/** Some file systems that are shared with a virtual machine do not report changes. */
+const LOG_POLL_MS = 1000;
+
+/** Gives the stopwatch time to read the state before a fault. Returns a function that reports the outcome. */
+async function announce(images: string, operation: Operation, member: string) {
+  const read = () => readStopwatches(images).catch(ifUnwritable);
+  if ((await read()) === undefined) return undefined;
+
+  const announcement: Announcement = { id: randomUUID(), operation, member };
+  const write = (outcome?: Announcement['outcome']) =>
+    append(join(images, FILE), `${JSON.stringify({ ...announcement, outcome })}\n`);
+  if ((await write().then(() => true, ifUnwritable)) !== true) return undefined;
+
+  const endMs = performance.now() + ANNOUNCEMENT_MS;
+  while ((await read())?.ready.includes(announcement.id) === false && performance.now() < endMs)
+    await delay(READY_POLL_MS);
+  return (outcome: Announcement['outcome']) => write(outcome).catch(ifUnwritable);
+}
+
+/** Calls `hear` with each announcement and reset that is logged from now on. Returns a function that stops this. */
+export async function followAnnouncements(
+  images: string,
+  hear: (each: Announcement | LoggedFault) => void,
+): Promise<() => void> {
+  const path = join(images, FILE);
+  const read = async () =>
+    new Set((await readFile(path, 'utf8')).match(/\{("id":"|"atMs":\d+,"operation":"reset")[^{}\n]+\}$/gm));
+  await mkdir(images, { recursive: true });
+  await appendFile(path, '');
+  const [earlier, { mtimeMs }] = [[...(await read())], await stat(path)];
+  // A command may be waiting, because it has found the file of a stopwatch that was killed.
+  const isAwaited =
+    Date.now() - mtimeMs < ANNOUNCEMENT_MS && /"member":"[^"]+"\}$/.test(earlier.at(-1) ?? '');
+  let heard = new Set(isAwaited ? earlier.slice(0, -1) : earlier);
+
+  let reading = Promise.resolve();
+  const readNew = async () => {
+    const fresh = (await read()).difference(heard);
+    heard = heard.union(fresh);
+    for (const line of fresh) hear(JSON.parse(line) as Announcement | LoggedFault);
+  };
+  const onChange = () =>
+    void (reading = reading.then(readNew).catch(harmless('the next change reads it again')));
+  // Polling remains if the user has no inotify instances left.
+  const watcher = attempt(() =>
+    watch(images, (_, name) => name === FILE && onChange()).on('error', harmless('polling remains')),
   );
+  watchFile(path, { interval: LOG_POLL_MS }, onChange);
+  onChange();
+  return () => {
+    watcher?.close();
+    unwatchFile(path, onChange);
+    rmSync(join(images, STOPWATCH_FILE), { force: true });
+  };
 }
 
-export async function lastFault(images: string): Promise<LastFault | undefined> {
-  return readFile(join(images, LAST_FAULT_FILE), 'utf8')
-    .then((text) => JSON.parse(text) as LastFault)
-    .catch(harmless('the dashboard then uses the time at which it noticed the fault'));
+/** Replaces the file in one step. It is not flushed, because it is of no use after a crash. */
+export async function publishStopwatches<Timing>(
+  images: string,
+  content: Stopwatches<Timing>,
+): Promise<void> {
+  const path = join(images, STOPWATCH_FILE);
+  await writeFile(`${path}.new`, JSON.stringify(content));
+  await rename(`${path}.new`, path);
+}
+
+/** Returns undefined if the lab's stopwatch does not run. */
+export async function readStopwatches<Timing>(images: string): Promise<Stopwatches<Timing> | undefined> {
+  const text = await readFile(join(images, STOPWATCH_FILE), 'utf8').catch(ifMissing);
+  return attempt(() => JSON.parse(text ?? '') as Stopwatches<Timing>);
 }

@@ -2,7 +2,7 @@
 export type { DriverLab, MemberState, MemberStatus, TerminalOptions } from './drivers/driver.ts';
 export { askSupervisor, serveSupervisor, type SupervisorRequest } from './drivers/supervisor-protocol.ts';
 export { editedManifest } from './drivers/static-pods.ts';
-export { lastFault, type LastFault, logFault, loggedFaults, loggedResets } from './fault-log.ts';
+export { logFault, loggedFaults, loggedResets } from './fault-log.ts';
 export { withdrawClaim } from './folder/claims.ts';
 export { LabFolder, labHome, labNames, type LabState } from './folder/folder.ts';
 export { withRemovalLock } from './folder/locks.ts';

@@ -3,7 +3,7 @@ import { describeLab } from './core/description.ts';
 import type { MemberPlan } from './core/plan.ts';
 import { requireOwnContainers } from './drivers/docker/shared-container.ts';
 import type { OpenLab } from './drivers/driver.ts';
-import { logFault, noteFault, type Operation, OPERATIONS } from './fault-log.ts';
+import { logFault, type Operation, OPERATIONS } from './fault-log.ts';
 
 export { type Operation, OPERATIONS };
 
@@ -25,7 +25,6 @@ export async function operate(
 ): Promise<void> {
   if (operation !== 'start') requireOwnContainers(lab.plan, members);
   const names = members.map(({ name }) => name);
-  if (['kill', 'pause', 'cut'].includes(operation)) await noteFault(lab.folder.images, names[0] ?? '');
   if (operation === 'start') {
     await setDown(lab, (down) => down.filter((each) => !names.includes(each)));
     return logFault(lab.folder.images, operation, members, () => lab.driver.start(lab, members));

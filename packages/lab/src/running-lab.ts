@@ -43,6 +43,8 @@ export interface RunningMember {
    * members that run without leader election.
    */
   readonly isLeader?: true | undefined;
+  /** True if the control service runs in this member. */
+  readonly runsControl?: true | undefined;
 }
 
 /** The properties of a member that are needed to show it as a pod. */

@@ -39,6 +39,7 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     const task = (name: keyof typeof tasks, failure: string) =>
       new BackgroundTask({ clock, log }, failure, async () => (await import('./tasks.ts'))[name](members));
     const control = task('serveDashboard', 'could not start the control service');
+    const stopwatch = task('timeFaults', 'could not start the stopwatch');
     const pods = task('showMembers', 'could not show the members as pods');
     const marks = task('markNodes', 'could not start syncing node labels and taints');
     const links = task('connectMachines', 'could not connect nodes on other machines');
@@ -49,9 +50,9 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
       publisher = await (await import('./publisher/for-lab.ts')).publishLab(folder, { clock, log });
       return publisher && (() => publisher?.stop());
     });
-    const background = [control, pods, marks, links, routes, logs, services];
+    const background = [control, stopwatch, pods, marks, links, routes, logs, services];
     for (const each of background) onStop(() => each.stop());
-    for (const each of [control, pods, marks, logs]) each.startLater();
+    for (const each of [control, stopwatch, pods, marks, logs]) each.startLater();
     if (plan.listen !== undefined) links.startLater();
     const { hasBridge, hasControlPlane } = describeLab(plan);
     if (hasBridge && hasControlPlane) routes.startLater();

@@ -14,6 +14,7 @@ import { listenForControl } from './control/serve.ts';
 import { supervisedLab } from './control/supervised-lab.ts';
 import { memberPods, type WantedPod } from './core/member-pods.ts';
 import type { KeptMembers } from './kept-members.ts';
+import { Stopwatches } from './stopwatch/stopwatches.ts';
 
 const ROTATE_MS = 10_000;
 
@@ -26,6 +27,16 @@ export async function serveDashboard({ folder, clock }: KeptMembers): Promise<St
   const tls = await readTlsFiles(`${pki}/ca.crt`, `${pki}/control.crt`, `${pki}/control.key`);
   const server = await listenForControl(labControl(supervisedLab(folder, clock)), tls, port);
   return () => server.close().closeAllConnections();
+}
+
+/** Times the lab's faults. */
+export async function timeFaults({ folder, clock, log }: KeptMembers): Promise<StopTask | undefined> {
+  const server = apiOf((await folder.read())?.plan);
+  if (server === undefined) return undefined;
+  const api = new ApiClient(join(folder.path, 'pki'), 'members');
+  const stopwatches = new Stopwatches(supervisedLab(folder, clock), { api, server, clock, log });
+  await stopwatches.start();
+  return () => stopwatches.stop();
 }
 
 /** Creates pods that represent the members, as soon as the API server responds. */

@@ -80,8 +80,11 @@ export function hasData(node: NodeData | undefined): boolean {
 /** The model must allow the step: see `allowed.ts`. */
 export function outcomes(before: Model, step: Step): Outcome[] {
   const failed = { model: before, succeeds: false };
-  if (step.do === 'remove' && !step.deletesData && hasData(before.lab?.contents.nodes['node-2']))
-    return [failed];
+  const { nodes, pods = {} } = before.lab?.contents ?? {};
+  // A drain protects pods without a controller, but a node that is down is not drained.
+  const hasPod =
+    step.fault?.is !== 'second node down' && Object.values(pods).some(({ node }) => node === 'node-2');
+  if (step.do === 'remove' && !step.deletesData && (hasPod || hasData(nodes?.['node-2']))) return [failed];
 
   let after = applied(before, step);
   const isCutShort = step.fault?.is === 'power cut' && step.fault.at !== undefined;

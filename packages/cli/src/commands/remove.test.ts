@@ -87,3 +87,10 @@ test('the drain does not wait for the pods of an unreachable node', async () => 
   await client.patch(Node, { name: 'node-2' }, { status }, { type: 'merge', subresource: 'status' });
   assert.deepEqual(await vacate(client, 'node-2', KEEP), []);
 });
+
+test('a pod without a controller is lost only with --delete-data, and its node is not cordoned before', async () => {
+  const client = await cluster('Bound', on('zone', 'a'), true);
+  await assert.rejects(vacate(client, 'node-2', KEEP), /default\/keep has no controller/);
+  assert.equal((await client.get(Node, { name: 'node-2' })).spec.unschedulable, undefined);
+  await assert.rejects(vacate(client, 'node-2', DELETE), /still on node-2/);
+});

@@ -1,8 +1,17 @@
 import { rm } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ApiError, ignoring, isMirrorPod, isStatus, Node, PersistentVolume, Pod } from '@kubelab/api';
+import { ignoring, Node, PersistentVolume, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { errorMessage, harmless, UsageError } from '@kubelab/component-base';
+import { harmless, UsageError } from '@kubelab/component-base';
+import {
+  type DrainApi,
+  drainOnce,
+  evictionOf,
+  isMovable,
+  isUnreachable,
+  type Loss,
+  lossesOf,
+} from '@kubelab/inspect/drain';
 import { LabFolder, type OpenLab, openLab, requireMember } from '@kubelab/lab';
 import { claimOf, recordedMarks, recordMarks, takeCreationLock, writeClaim } from '@kubelab/lab/folder';
 import {
@@ -48,7 +57,7 @@ export const remove = defineCommand({
       description: 'how long to wait for the pods of the node to terminate',
     },
     'delete-data': toggle(
-      'delete the data that is stored on this node, and its claims and volumes; otherwise such a node is not removed',
+      "delete the node's data, with its claims and volumes, and pods without a controller; otherwise such a node is not removed",
     ),
     force: toggle('remove the node without draining it'),
   },
@@ -144,6 +153,11 @@ export async function vacate(
   readData: () => Promise<readonly StoredData[]> = () => Promise.resolve([]),
 ): Promise<PersistentVolume[]> {
   const volumes = await checkData(client, node, options, readData);
+  const api = drainApi(client, node, options);
+  if (!options.force && !mayLosePods(options) && !isUnreachable(await api.node())) {
+    const losses = lossesOf(await api.pods());
+    if (losses.length > 0) throw lossError(node, losses);
+  }
 
   const metadata = {
     annotations: { [VOLUMES_TO_DELETE]: volumes.map(uidOf).join(',') || null, [VACATED]: null },
@@ -152,7 +166,7 @@ export async function vacate(
     .patch(Node, { name: node }, { metadata, spec: { unschedulable: true } }, { type: 'merge' })
     .catch((error: unknown) => options.force || ignoring('NotFound')(error));
 
-  const failure = options.force ? undefined : await drain(client, node, options);
+  const failure = options.force ? undefined : await drain(api, node, options);
   if (failure !== undefined && options.isLikeMinikube !== true)
     throw new Error(
       `${failure} ("--force" removes the node anyway; no PVC was deleted, and "kubectl uncordon ${node}" makes it schedulable again)`,
@@ -213,51 +227,45 @@ async function removeJoined(lab: OpenLab, name: string, flags: RemoveOptions): P
   return true;
 }
 
-/**
- * Evicts a cordoned node's pods, as `kubectl drain --ignore-daemonsets --delete-emptydir-data` does. Returns the
- * reason if some are left after the timeout.
- */
-async function drain(client: KubeClient, node: string, options: RemoveOptions): Promise<string | undefined> {
-  const endMs = performance.now() + options.timeout;
-  for (;;) {
-    const pods = await movablePods(client, node);
-    const { status } = (await client.get(Node, { name: node }).catch(ignoring('NotFound'))) ?? {};
-    const isUnreachable = status?.conditions?.some(
-      (each) => each.type === 'Ready' && each.status === 'Unknown',
-    );
-    if (pods.length === 0 || isUnreachable === true) return undefined;
+/** Evicts a cordoned node's pods. Returns the reason if some are left after the timeout. */
+async function drain(api: DrainApi, node: string, options: RemoveOptions): Promise<string | undefined> {
+  for (const endMs = performance.now() + options.timeout; ; await delay(DRAIN_POLL_MS)) {
+    const state = await drainOnce(api, () => mayLosePods(options));
+    if (state.type === 'unsafe') throw lossError(node, state.losses);
+    if (state.type === 'uncordoned') throw new Error(`${node} was uncordoned, so it was not removed`);
+    if (state.type !== 'waiting') return undefined;
 
-    const reasons = new Set<string>();
-    for (const pod of pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined))
-      await evict(client, pod, options).catch((error: unknown) => {
-        if (isStatus(error, 'NotFound')) return;
-        // TooManyRequests means that a PodDisruptionBudget blocks the eviction for now.
-        if (options.isLikeMinikube !== true && !isStatus(error, 'TooManyRequests')) throw error;
-        const cause = error instanceof ApiError ? error.status.details?.causes?.[0]?.message : undefined;
-        reasons.add(cause ?? errorMessage(error));
-      });
-
-    const names = pods.map((pod) => pod.metadata.name).join(', ');
+    const names = state.pods.map((pod) => pod.metadata.name).join(', ');
     if (performance.now() > endMs)
-      return [`${pods.length} pods are still on ${node}: ${names}`, ...reasons].join('. ');
-    await delay(DRAIN_POLL_MS);
+      return [`${state.pods.length} pods are still on ${node}: ${names}`, ...state.reasons].join('. ');
   }
 }
 
-function evict(client: KubeClient, pod: Pod, { isLikeMinikube }: RemoveOptions): Promise<unknown> {
-  const ref = refOf(pod);
-  if (isLikeMinikube === true) return client.delete(Pod, ref, { gracePeriodSeconds: 1 });
-  return client.createSubresource(Pod, ref, 'eviction', {
-    apiVersion: 'policy/v1',
-    kind: 'Eviction',
-    metadata: ref,
-  });
+/** minikube drains with `--force --delete-emptydir-data`. */
+const mayLosePods = (options: RemoveOptions) => options['delete-data'] || options.isLikeMinikube === true;
+
+function lossError(node: string, losses: readonly Loss[]): Error {
+  return new UsageError(
+    `cannot drain ${node}: ${losses.map(({ text }) => text).join('; ')}`,
+    'use "--delete-data" to delete these pods along with the node',
+  );
+}
+
+function drainApi(client: KubeClient, node: string, { isLikeMinikube }: RemoveOptions): DrainApi {
+  return {
+    node: () => client.get(Node, { name: node }).catch(ignoring('NotFound')),
+    pods: () => movablePods(client, node),
+    evict: (pod) =>
+      isLikeMinikube === true
+        ? client
+            .delete(Pod, refOf(pod), { gracePeriodSeconds: 1 })
+            .catch(harmless('the timeout reports the pod'))
+        : client.createSubresource(Pod, refOf(pod), 'eviction', evictionOf(pod)),
+  };
 }
 
 const refOf = ({ metadata: { name, namespace = '' } }: Pod) => ({ name, namespace });
 
 async function movablePods(client: KubeClient, node: string): Promise<Pod[]> {
-  const isMovable = (pod: Pod) =>
-    !isMirrorPod(pod) && !pod.metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet');
   return (await client.list(Pod)).items.filter((pod) => pod.spec.nodeName === node && isMovable(pod));
 }

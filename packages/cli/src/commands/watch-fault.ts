@@ -1,144 +1,111 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { EndpointSlice, Lease, Node, Pod } from '@kubelab/api';
-import { createInformerFactory } from '@kubelab/client';
-import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
-import { obstacle } from '@kubelab/inspect/obstacle';
-import {
-  advance,
-  type ClusterState,
-  formatTook,
-  heartbeatOf,
-  type Stage,
-  startStopwatch,
-  type Stopwatch,
-} from '@kubelab/inspect/stopwatch';
+import { formatTook, NO_FAILOVER, type Stage, type Timing } from '@kubelab/inspect/stopwatch';
 import type { OpenLab } from '@kubelab/lab';
-import type { MemberPlan } from '@kubelab/lab/plan';
-import { adminClient } from '../cluster/clients.ts';
-import { gatherView } from '../status/gather.ts';
+import { readStopwatches } from '@kubelab/lab/fault-log';
+import { type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { nameFlag } from '../core/text.ts';
 
 const POLL_MS = 40;
-/** Stages of the cluster's reaction to the fault are reported as missing if they are not reached within this time. */
-const GIVE_UP_MS = 5 * 60_000;
-/**
- * How long to wait for the next stage of the cluster's reaction to the fault. After that, the command checks whether something is blocking
- * progress.
- */
+/** The stopwatch starts a second after the lab, and later on a busy machine. */
+const STARTUP_MS = 10_000;
+/** A running stopwatch publishes its time twice a second. */
+const SILENT_MS = 30_000;
+/** The command ends if something blocks the recovery, and no stage has been reached for this long. */
 const STILL_MS = 4000;
-/**
- * The timeout for API requests. It is short because requests hang while etcd is down, and a long wait would distort the time reported for
- * each stage.
- */
-const ANSWER_MS = 1000;
-/** The minimum time between two lines about an image pull. */
+/** The minimum time between two lines about an image pull or the grace period. */
 const PROGRESS_MS = 3000;
 
-/** Causes a fault in a member and prints the cluster's reaction stage by stage, as the dashboard's stopwatch does. */
+/** Causes a fault in a member, and prints the stages that the lab's stopwatch reports, as the dashboard does. */
 export async function watchFault(
   lab: OpenLab,
   member: MemberPlan,
   what: string,
   causeFault: () => Promise<void>,
 ): Promise<void> {
-  const isNode = member.kind === 'node';
-  using observer = isNode ? await watchNode(lab, member.name) : watchLeader(lab, member);
-  let watch = startStopwatch({ member: member.name, what, isNode }, await observer.look(), performance.now());
+  const earlier = await earlierTimings(lab);
   await causeFault();
   process.stdout.write(`${member.name} ${what}\n`);
+  // In a container lab, the stopwatch runs in this member.
+  if (member.kind === 'images') return void process.stdout.write(`  ${NO_FAILOVER}\n`);
+
   const told = new Set<string>();
-  let lastMs = performance.now();
-  let obstacle: string | undefined;
-  const reportImageWait = imageWaitReporter();
-  while (!watch.isOver && obstacle === undefined && performance.now() - watch.startMs < GIVE_UP_MS) {
-    await delay(POLL_MS);
-    const state = await Promise.race([observer.look(), delay(ANSWER_MS, undefined, { ref: false })]);
-    if (state !== undefined) watch = advance(watch, state, performance.now());
-    for (const stage of watch.stages) {
-      if (told.has(stage.id) || (stage.tookMs === undefined && stage.isSkipped !== true)) continue;
+  const reportProgress = progressReporter();
+  let stillMs = 0;
+  for await (const timing of follow(
+    lab,
+    ({ id, member: name }) => name === member.name && !earlier.has(id),
+  )) {
+    const reached = timing.stages.filter(({ id, tookMs }) => tookMs !== undefined && !told.has(id));
+    reportProgress(timing);
+    for (const stage of reached) {
       told.add(stage.id);
-      lastMs = performance.now();
-      if (stage.isSkipped !== true) process.stdout.write(`  ${stageLine(stage)}\n`);
+      stillMs = timing.elapsedMs;
+      process.stdout.write(`  ${stageLine(stage)}\n`);
     }
-    reportImageWait(watch);
-    if (performance.now() - lastMs > STILL_MS) {
-      obstacle = await findObstacle(lab, member);
-      lastMs = performance.now();
-    }
+    if (timing.isOver || (timing.note !== undefined && timing.elapsedMs - stillMs > STILL_MS))
+      return printEnd(timing);
   }
-  if (watch.stages.every(({ isSkipped }) => isSkipped === true))
-    process.stdout.write('  no failover was needed: it was not the leader\n');
-  const missing = watch.stages.filter(({ tookMs, isSkipped }) => tookMs === undefined && isSkipped !== true);
-  for (const { title, detail } of missing)
+}
+
+/** Returns the IDs of the faults that were timed before. Fails if the stopwatch does not run. */
+async function earlierTimings(lab: OpenLab): Promise<Set<string>> {
+  for (const endMs = performance.now() + STARTUP_MS; performance.now() < endMs; await delay(POLL_MS)) {
+    const published = await readStopwatches<Timing>(lab.folder.images);
+    if (published !== undefined) return new Set(published.timings.map(({ id }) => id));
+  }
+  throw notTimed(lab);
+}
+
+/** Yields each new state of the timing. */
+async function* follow(lab: OpenLab, isWanted: (timing: Timing) => boolean): AsyncGenerator<Timing> {
+  let last: Timing | undefined;
+  for (let heardMs = performance.now(); performance.now() - heardMs < SILENT_MS; await delay(POLL_MS)) {
+    const timings = (await readStopwatches<Timing>(lab.folder.images))?.timings;
+    const timing = timings?.find((each) => (last === undefined ? isWanted(each) : each.id === last.id));
+    if (timing === undefined || timing.elapsedMs === last?.elapsedMs) continue;
+
+    [last, heardMs] = [timing, performance.now()];
+    yield timing;
+  }
+  throw notTimed(lab);
+}
+
+function notTimed({ plan }: OpenLab): Error {
+  const hosts = ['the supervisor', ...membersOf(plan, 'images').map(({ name }) => name)].join(' or ');
+  return new Error(
+    `the lab's stopwatch does not respond, because ${hosts} is down or outdated: run "kubelab start${nameFlag(plan)}"`,
+  );
+}
+
+function printEnd({ stages, note }: Timing): void {
+  const needed = stages.filter(({ isSkipped }) => isSkipped !== true);
+  if (stages.length > 0 && needed.length === 0) process.stdout.write(`  ${NO_FAILOVER}\n`);
+  for (const { title, detail } of needed.filter(({ tookMs }) => tookMs === undefined))
     process.stdout.write(`  ${title}: not yet${detail ? ` (${detail})` : ''}\n`);
-  if (obstacle !== undefined) process.stdout.write(`${obstacle}\n`);
+  if (note !== undefined) process.stdout.write(`${note}\n`);
 }
 
 /** Progress goes to stderr, so that stdout keeps one line per stage. */
-function imageWaitReporter(): (watch: Stopwatch) => void {
-  let last = { detail: '', tookMs: -Infinity };
-  return ({ imageWait: detail, startMs }) => {
-    const tookMs = performance.now() - startMs;
-    if (detail === undefined || detail === last.detail || tookMs - last.tookMs < PROGRESS_MS) return;
+function progressReporter(): (timing: Timing) => void {
+  const last = new Map<string, { detail: string; tookMs: number }>();
+  const report = (title: string, detail: string | undefined, tookMs: number) => {
+    const before = last.get(title);
+    if (
+      detail === undefined ||
+      detail === before?.detail ||
+      tookMs - (before?.tookMs ?? -Infinity) < PROGRESS_MS
+    )
+      return;
 
-    last = { detail, tookMs };
-    process.stderr.write(`  ${stageLine({ title: 'Waiting for an image', ...last })}\n`);
+    last.set(title, { detail, tookMs });
+    process.stderr.write(`  ${stageLine({ title, detail, tookMs })}\n`);
   };
-}
-
-async function findObstacle(lab: OpenLab, { name }: MemberPlan): Promise<string | undefined> {
-  const states = await lab.driver.status(lab);
-  const members = lab.plan.members.map((member) => {
-    const { state, isCut } = states.get(member.name) ?? { state: 'down' };
-    return { name: member.name, kind: member.kind, state, isCut };
-  });
-  return obstacle(members, name);
+  return ({ gracePeriod, imageWait, elapsedMs }) => {
+    report('Longer grace period', gracePeriod, elapsedMs);
+    report('Waiting for an image', imageWait, elapsedMs);
+  };
 }
 
 function stageLine({ title, tookMs = 0, detail }: Omit<Stage, 'id'>): string {
   return `${title.padEnd(22)}${formatTook(tookMs).padStart(8)}${detail === undefined ? '' : `   ${detail}`}`;
-}
-
-interface Observer extends Disposable {
-  look(): Promise<ClusterState>;
-}
-
-async function watchNode(lab: OpenLab, name: string): Promise<Observer> {
-  const client = await adminClient(lab);
-  const informers = createInformerFactory(client, {
-    clock: realClock,
-    random: realRandom,
-    log: silentLogger,
-  });
-  const stop = new AbortController();
-  const nodes = informers.of(Node);
-  const pods = informers.of(Pod);
-  const slices = informers.of(EndpointSlice);
-  const leases = informers.filtered(Lease, {
-    namespace: 'kube-node-lease',
-    fieldSelector: `metadata.name=${name}`,
-  });
-  informers.start(stop.signal);
-  await informers.waitForSync(stop.signal);
-  return {
-    look() {
-      const heartbeat = heartbeatOf(leases.list()[0]);
-      return Promise.resolve({ nodes: nodes.list(), pods: pods.list(), slices: slices.list(), heartbeat });
-    },
-    [Symbol.dispose]() {
-      stop.abort();
-      client.close();
-    },
-  };
-}
-
-/** Observes which member of `member`'s kind is the leader. The kind is etcd, scheduler or controller manager. */
-function watchLeader(lab: OpenLab, member: MemberPlan): Observer {
-  return {
-    async look() {
-      const { status } = await gatherView(lab, () => Promise.resolve({ failing: [], unread: [] }));
-      const leader = status.members.find(({ kind, role }) => kind === member.kind && role === 'leader')?.name;
-      return { nodes: [], pods: [], slices: [], ...(leader === undefined ? {} : { leader }) };
-    },
-    [Symbol.dispose]: () => undefined,
-  };
 }

@@ -1,5 +1,6 @@
 import { styleText } from 'node:util';
 import { isPodReady, type Pod } from '@kubelab/api';
+import { summarizePod } from '@kubelab/api/pod-status';
 import { describeGracePeriod } from '@kubelab/api/grace-period';
 import { listNames } from '@kubelab/lab/plan';
 import { counted } from '../core/text.ts';
@@ -94,8 +95,7 @@ function nodeLines(node: NodeReport, palette: Palette): string[] {
 function podText(pod: Pod, palette: Palette): string {
   const isTerminating = pod.metadata.deletionTimestamp !== undefined;
   const mark = isTerminating ? palette.faint('◌') : isPodReady(pod) ? palette.good('●') : palette.busy('○');
-  const word = isTerminating ? 'Terminating' : (pod.status?.phase ?? 'Pending');
-  return `${mark} ${podKey(pod)}  ${palette.faint(word)}`;
+  return `${mark} ${podKey(pod)}  ${palette.faint(summarizePod(pod).reason)}`;
 }
 
 function podKey({ metadata }: Pod): string {

@@ -3,7 +3,7 @@ import { suite, test } from 'node:test';
 import { isMemberPod } from '@kubelab/api/pods';
 import type { PodLike } from '@kubelab/inspect/objects';
 import { layoutBoard } from './board-layout.ts';
-import { podState } from './pod-state.ts';
+import { podState, podStateText } from './pod-state.ts';
 import { summarize } from './summary.ts';
 import { countWorkloads, selects, workloadOf } from './workloads.ts';
 
@@ -40,20 +40,39 @@ suite('the board', () => {
     assert.equal(layout(1500, 8, 4).columns, 4);
   });
 
-  const waiting = { containerStatuses: [{ name: 'c', state: { waiting: { reason: 'ImagePullBackOff' } } }] };
+  const inState = (state: object) => ({ containerStatuses: [{ name: 'c', state }] });
+  const waiting = inState({ waiting: { reason: 'ImagePullBackOff' } });
+  const initializing = {
+    ...pod('a', { phase: 'Pending', initContainerStatuses: [{ name: 'i', state: { running: {} } }] }),
+    spec: { nodeName: 'node-1', initContainers: [{ name: 'i' }] },
+  };
   const cases: readonly (readonly [PodLike, string, string])[] = [
     [pod('a'), 'ready', 'Running'],
     [pod('a', { conditions: [] }), 'starting', 'Running, not ready'],
     [pod('a', { phase: 'Pending', ...waiting }), 'failing', 'ImagePullBackOff'],
-    [pod('a', { phase: 'Pending' }), 'starting', 'ContainerCreating'],
+    [
+      pod('a', { phase: 'Pending', ...inState({ waiting: { reason: 'ContainerCreating' } }) }),
+      'starting',
+      'ContainerCreating',
+    ],
+    [initializing, 'starting', 'Init:0/1'],
+    [
+      pod('a', { phase: 'Failed', ...inState({ terminated: { exitCode: 1, reason: 'Error' } }) }),
+      'failing',
+      'Error',
+    ],
     [{ ...pod('a', { phase: 'Pending' }), spec: {} }, 'waiting', 'Pending'],
-    [pod('a', { phase: 'Succeeded' }), 'done', 'Completed'],
+    [
+      pod('a', { phase: 'Succeeded', ...inState({ terminated: { exitCode: 0, reason: 'Completed' } }) }),
+      'done',
+      'Completed',
+    ],
     [pod('a', { phase: 'Failed', reason: 'Evicted' }), 'failing', 'Evicted'],
     [{ ...pod('a'), metadata: { name: 'a', deletionTimestamp: 'now' } }, 'leaving', 'Terminating'],
   ];
   for (const [given, tone, word] of cases) {
     test(`a pod that is ${word} is drawn as ${tone}`, () =>
-      assert.deepEqual(podState(given), { tone, word }));
+      assert.deepEqual([podState(given).tone, podStateText(given)], [tone, word]));
   }
 
   test("workloadOf groups a Deployment's pods under the Deployment, not the ReplicaSet", () => {

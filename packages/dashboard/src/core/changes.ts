@@ -48,5 +48,6 @@ export function differingFields(a: unknown, b: unknown): string[] {
     const fields = end < 0 ? path : path.slice(0, end);
     return fields.some((field) => IGNORED_FIELDS.has(field)) ? [] : [fields.join('.')];
   });
-  return [...new Set(paths)].slice(0, FIELDS_MAX);
+  const all = [...new Set(paths)];
+  return all.length > FIELDS_MAX ? [...all.slice(0, FIELDS_MAX), `and ${all.length - FIELDS_MAX} more`] : all;
 }

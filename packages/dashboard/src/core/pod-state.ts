@@ -1,3 +1,5 @@
+import type { Pod } from '@kubelab/api';
+import { summarizePod } from '@kubelab/api/pod-status';
 import { isPodReady, isTerminating } from '@kubelab/api/pods';
 import type { ContainerStatusLike, PodLike } from '@kubelab/inspect/objects';
 
@@ -13,27 +15,35 @@ export interface PodState {
 /** Normal reasons for a container to wait; every other reason is an error. */
 const CALM_REASONS = new Set(['ContainerCreating', 'PodInitializing']);
 
+/** The board asks several times for each of thousands of pods, which never change in place. */
+const states = new WeakMap<PodLike, PodState>();
+
 export function podState(pod: PodLike): PodState {
-  const { phase = 'Pending', reason } = pod.status ?? {};
-  if (isTerminating(pod)) return { tone: 'leaving', word: 'Terminating' };
-  if (phase === 'Succeeded') return { tone: 'done', word: 'Completed' };
-  if (phase === 'Failed') return { tone: 'failing', word: reason ?? 'Failed' };
-  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
-  const trouble = statuses.map(troubleOf).find((word) => word !== undefined);
-  if (trouble !== undefined) return { tone: 'failing', word: trouble };
-  if (phase === 'Running') {
-    return isPodReady(pod)
-      ? { tone: 'ready', word: 'Running' }
-      : { tone: 'starting', word: 'Running, not ready' };
-  }
-  if (pod.spec?.nodeName === undefined || pod.spec.nodeName === '')
-    return { tone: 'waiting', word: 'Pending' };
-  return { tone: 'starting', word: 'ContainerCreating' };
+  const state = states.get(pod) ?? {
+    tone: toneOf(pod),
+    word: summarizePod({ spec: {}, ...pod } as Pod).reason,
+  };
+  states.set(pod, state);
+  return state;
 }
 
-function troubleOf({ state }: ContainerStatusLike): string | undefined {
+function toneOf(pod: PodLike): PodTone {
+  const { phase, initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  if (isTerminating(pod)) return 'leaving';
+  if (phase === 'Succeeded') return 'done';
+  if (phase === 'Failed' || [...initContainerStatuses, ...containerStatuses].some(isFailing))
+    return 'failing';
+  if (phase === 'Running' && isPodReady(pod)) return 'ready';
+  return pod.spec?.nodeName ? 'starting' : 'waiting';
+}
+
+function isFailing({ state }: ContainerStatusLike): boolean {
   const waiting = state?.waiting?.reason;
-  if (waiting !== undefined && !CALM_REASONS.has(waiting)) return waiting;
-  const ended = state?.terminated;
-  return ended !== undefined && (ended.exitCode ?? 0) !== 0 ? (ended.reason ?? 'Error') : undefined;
+  return (waiting !== undefined && !CALM_REASONS.has(waiting)) || (state?.terminated?.exitCode ?? 0) !== 0;
+}
+
+/** kubectl shows readiness in another column, for which the board has no room. */
+export function podStateText(pod: PodLike): string {
+  const { tone, word } = podState(pod);
+  return word === 'Running' && tone !== 'ready' ? 'Running, not ready' : word;
 }

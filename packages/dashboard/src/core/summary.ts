@@ -30,7 +30,7 @@ function numberWord(count: number): string {
   return WORDS[count] ?? String(count);
 }
 
-function plural(count: number, word: string): string {
+export function counted(count: number, word: string): string {
   return `${count} ${word}${count === 1 ? '' : 's'}`;
 }
 
@@ -40,9 +40,15 @@ export function summarize(nodes: readonly NodeLike[], pods: readonly PodLike[]):
   const count = (...wanted: string[]) => tones.filter((tone) => wanted.includes(tone)).length;
   const [ready, moving, failing] = [count('ready'), count('starting', 'waiting'), count('failing')];
   const parts = [
-    ready > 0 || tones.length === 0 ? `${plural(ready, 'pod')} ${ready === 1 ? 'is' : 'are'} running` : '',
-    moving > 0 ? `${moving} ${moving === 1 ? 'is' : 'are'} starting` : '',
-    failing > 0 ? `${failing} ${failing === 1 ? 'is' : 'are'} failing` : '',
+    ready > 0 || moving + failing === 0
+      ? `${counted(ready, 'pod')} ${ready === 1 ? 'is' : 'are'} running`
+      : '',
+    moving > 0
+      ? `${ready > 0 ? moving : counted(moving, 'pod')} ${moving === 1 ? 'is' : 'are'} starting`
+      : '',
+    failing > 0
+      ? `${ready + moving > 0 ? failing : counted(failing, 'pod')} ${failing === 1 ? 'is' : 'are'} failing`
+      : '',
   ].filter((part) => part !== '');
   return { headline: nodesSentence(nodes.length, silent), detail: `${parts.join(', ')}.` };
 }

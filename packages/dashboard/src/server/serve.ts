@@ -10,12 +10,12 @@ import {
 } from '@kubelab/component-base/http';
 import { checkKey, type KeyVerdict } from '@kubelab/ui-common/access-key';
 import { CHANNEL_PROTOCOL, MESSAGE_BYTES_MAX, SESSION_NAME } from '@kubelab/ui-common/channel';
-import type { CommandTarget } from '@kubelab/ui-common/commands';
+import { commandFor, type CommandTarget } from '@kubelab/ui-common/commands';
 import { type DemoOffer, demoUrl } from '@kubelab/ui-common/demo';
 import { demoObjects } from '@kubelab/ui-common/demo-manifests';
 import { TUTOR_KEY_HEADER, TUTOR_PATH } from '@kubelab/ui-common/lesson';
 import { refusal } from '../core/same-site.ts';
-import { newAddressCommand, type Session } from '../core/session.ts';
+import type { Session } from '../core/session.ts';
 import { openVisitor, sealVisitor, TOKEN_LENGTH_MAX, VISIT_VALID_MS, type Visitor } from '../core/visitor.ts';
 import type { Api } from './api.ts';
 import type { Control } from './control.ts';
@@ -89,6 +89,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
       return withVisitor((visitor) => passControl(visitor, request, response, path.slice('/control'.length)));
     if (request.method !== 'GET' && request.method !== 'HEAD')
       return answer(response, 405, 'only GET is allowed here');
+    if (path === '/target') return sendJson(response, { lab: deps.lab, launcher: deps.launcher });
     if (path === '/time') return sendJson(response, { nowMs: clock.now() });
     if (path === '/demo') return withVisitor(() => offerDemo(response));
     if (path === '/traces')
@@ -114,7 +115,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
     site.plain(
       response,
       403,
-      `<p>${KEY_PROBLEMS[verdict]}</p><p>This command prints a new address:</p><pre>${newAddressCommand(deps)}</pre>`,
+      `<p>${KEY_PROBLEMS[verdict]}</p><p>This command prints a new address:</p><pre>${commandFor(deps, 'kubelab open')}</pre>`,
       // The browser that has used the key can open the same address again.
       verdict === 'wrong' ? undefined : `if (localStorage.getItem('${SESSION_NAME}')) ${OPEN_UI}`,
     );

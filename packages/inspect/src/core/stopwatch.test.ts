@@ -2,14 +2,7 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { IMAGE_PULLS_ANNOTATION } from '@kubelab/api/image-pulls';
 import type { EndpointSliceLike, NodeLike, PodLike } from './objects.ts';
-import {
-  advance,
-  type ClusterState,
-  faultAgeMs,
-  formatTook,
-  startStopwatch,
-  type Stopwatch,
-} from './stopwatch.ts';
+import { advance, type ClusterState, formatTook, startStopwatch, type Stopwatch } from './stopwatch.ts';
 
 function node(name: string, ready = true, isTainted = false): NodeLike {
   return {
@@ -144,8 +137,9 @@ suite('the fault stopwatch', () => {
   });
 });
 
-test('the stopwatch is backdated to the time of the fault injection, unless that was too long ago', () => {
-  const noted = { member: 'node-2', atMs: 10_000 };
-  assert.equal(faultAgeMs('node-2', noted, 10_600), 600);
-  assert.deepEqual([faultAgeMs('node-1', noted, 10_600), faultAgeMs('node-2', noted, 70_000)], [0, 0]);
+test('the stopwatch keeps the longer grace period that applied while the node was still Ready', () => {
+  const waiting = advance(startStopwatch(fault, before, 0), { ...before, gracePeriod: '7 s' }, 100);
+  const after = { ...before, nodes: [node('node-2', false)], gracePeriod: '9 s' };
+  assert.equal(advance(advance(waiting, after, 7000), after, 8000).gracePeriod, '7 s');
+  assert.equal(advance(startStopwatch(fault, before, 0), after, 100).gracePeriod, undefined);
 });

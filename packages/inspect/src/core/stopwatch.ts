@@ -34,8 +34,24 @@ export interface Stopwatch {
   readonly isOver: boolean;
   /** Set while a replacement pod waits for an image, such as `node-1: downloading nginx (12 of 63 MB)`. */
   readonly imageWait?: string | undefined;
+  /** Says why the node became NotReady later than configured, or will. */
+  readonly gracePeriod?: string | undefined;
   readonly memory: Memory;
 }
+
+/** A stopwatch as the lab publishes it. It has no stages until the cluster has been read. */
+export interface Timing extends Omit<Stopwatch, 'startMs' | 'memory'> {
+  readonly id: string;
+  readonly elapsedMs: number;
+  /** What blocks the recovery, or why the stopwatch has stopped early. */
+  readonly note?: string | undefined;
+}
+
+/** This must be longer than six minutes, which is how long pods stay on a dead node with Kubernetes' default timings. */
+export const GIVE_UP_MS = 10 * 60_000;
+
+/** The result if all stages were skipped. */
+export const NO_FAILOVER = 'It was not the leader, so no failover was needed.';
 
 interface Memory {
   /** Maps the UID of each pod that has to be replaced to the UID of its controller. */
@@ -57,6 +73,8 @@ export interface ClusterState {
   readonly heartbeat?: { readonly renewTime: string; readonly leaseSeconds: number } | undefined;
   /** The current leader among members of this kind, if they elect one. */
   readonly leader?: string | undefined;
+  /** A description of the node's grace period, if that is longer than configured. */
+  readonly gracePeriod?: string | undefined;
 }
 
 export function heartbeatOf(lease: { readonly spec?: LeaseSpec } | undefined): ClusterState['heartbeat'] {
@@ -80,25 +98,6 @@ const NODE_STAGES = [
   ['ready', 'New pods ready'],
   ['services', 'Services updated'],
 ] as const;
-
-/**
- * The maximum age of a fault record that is still used. An older record belongs to an earlier fault, or comes from a machine with a
- * different clock.
- */
-const NOTICED_WITHIN_MS = 3000;
-
-/**
- * Returns how long ago a CLI command injected a fault into this member. This lets the dashboard's stopwatch start at the same moment as the
- * command's.
- */
-export function faultAgeMs(
-  member: string,
-  noted: { readonly member: string; readonly atMs: number } | undefined,
-  wallMs: number,
-): number {
-  const ageMs = noted?.member === member ? wallMs - noted.atMs : 0;
-  return ageMs > 0 && ageMs < NOTICED_WITHIN_MS ? ageMs : 0;
-}
 
 export function startStopwatch(fault: Fault, state: ClusterState, nowMs: number): Stopwatch {
   const victims = fault.isNode ? victimsOn(fault.member, state.pods) : new Map<string, string>();
@@ -170,9 +169,11 @@ export function advance(watch: Stopwatch, state: ClusterState, nowMs: number): S
   });
   const isSame = memory === watch.memory && stages.every((stage, i) => stage === watch.stages[i]);
   const imageWait = firstImageWait(watch, state);
-  if (isSame && imageWait === watch.imageWait) return watch;
+  const isWaiting = stages.some(({ id, tookMs }) => id === 'not-ready' && tookMs === undefined);
+  const gracePeriod = (isWaiting ? state.gracePeriod : undefined) ?? watch.gracePeriod;
+  if (isSame && imageWait === watch.imageWait && gracePeriod === watch.gracePeriod) return watch;
   const isOver = stages.every(({ tookMs, isSkipped }) => tookMs !== undefined || isSkipped === true);
-  return { ...watch, memory, stages, isOver, imageWait };
+  return { ...watch, memory, stages, isOver, imageWait, gracePeriod };
 }
 
 function firstImageWait(watch: Stopwatch, { pods, nodes }: ClusterState): string | undefined {

@@ -73,6 +73,7 @@ export class ContainerLab implements RunningLab {
         pid: pid === 0 ? undefined : pid,
         isLeader: command.includes('--leader-elect=false') || undefined,
         isCut: cut.has(member),
+        runsControl: kind === 'images' || undefined,
       }),
     );
     members.push(...(await Promise.all(containers.map(staticPodsOf))).flat());

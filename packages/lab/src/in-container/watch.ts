@@ -8,12 +8,36 @@ import type { Container } from './list.ts';
 /** The containers are also listed at this interval, in case an event was lost. */
 const RELIST_MS = 60_000;
 
-/** Caches the list of a lab's containers until the engine reports a change, and keeps the host routes to `networks` up to date. */
-export function watchContainers(lab: ContainerLab, networks: readonly string[], clock: Clock, log: Logger) {
+/**
+ * Caches the list of a lab's containers until the engine reports a change, and keeps the host routes to `networks`
+ * up to date. Calls `onHalt` as soon as a running container has exited or was paused.
+ */
+export function watchContainers(
+  lab: ContainerLab,
+  networks: readonly string[],
+  clock: Clock,
+  log: Logger,
+  onHalt: (container: Container) => Promise<void>,
+) {
   const routes = new ContainerRoutes(networks, log);
   let events: ChildProcess | undefined;
   let known: Container[] | undefined;
   let knownMs = 0;
+  let running = new Set<string>();
+  const list = async () => {
+    const containers = await lab.containers();
+    const halted = containers.filter(
+      ({ member, state }) => running.has(member) && (state === 'down' || state === 'paused'),
+    );
+    running = new Set(containers.filter(({ state }) => state === 'running').map(({ member }) => member));
+    for (const container of halted) await onHalt(container);
+    return containers;
+  };
+  const onEvents = (text: Buffer) => {
+    known = undefined;
+    if (/ container (die|pause) /.test(String(text)))
+      list().catch(harmless('the next read lists them again'));
+  };
   return {
     async read(): Promise<readonly Container[]> {
       const { filter, image } = await lab.own();
@@ -21,14 +45,14 @@ export function watchContainers(lab: ContainerLab, networks: readonly string[], 
         events = spawn('docker', ['events', '--filter', 'type=container', ...filter], {
           stdio: ['ignore', 'pipe', 'ignore'],
         });
-        events.stdout?.on('data', () => (known = undefined));
+        events.stdout?.on('data', onEvents);
         events
           .once('error', harmless('the next read starts it again'))
           .once('close', () => (events = undefined));
       }
       if (known === undefined || clock.monotonic() - knownMs > RELIST_MS) {
         knownMs = clock.monotonic();
-        known = await lab.containers();
+        known = await list();
         void routes.follow(image, known);
       }
       return known;

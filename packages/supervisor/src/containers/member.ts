@@ -8,7 +8,7 @@ import { ApiClient, identityOf } from '@kubelab/lab/api';
 import { ContainerLab, shownMember, watchContainers } from '@kubelab/lab/docker';
 import { giveToOwnerOf } from '@kubelab/lab/folder';
 import { NODE_PORTS_MARKER } from '@kubelab/lab/plan';
-import { SaveFolder, saveWhenReady } from '@kubelab/lab/saves';
+import { isTurnTaken, SaveFolder, saveWhenReady } from '@kubelab/lab/saves';
 import { type Connection, followServices } from '../cluster/follow-list.ts';
 import { keepMarks } from '../cluster/nodes.ts';
 import { MemberPods } from '../cluster/member-pods.ts';
@@ -16,6 +16,8 @@ import { labControl } from '../control/lab-control.ts';
 import { serveControl } from '../control/serve.ts';
 import { kindControlPlanes, podsOfMember } from '../core/member-pods.ts';
 import { serveTunnel } from '../publisher/tunnel.ts';
+import { TIMED_KINDS } from '../stopwatch/observe.ts';
+import { Stopwatches } from '../stopwatch/stopwatches.ts';
 
 const flags = {
   ...images.flags,
@@ -67,7 +69,14 @@ export const containerSupervisor: ComponentOptions<typeof flags> = {
     const { clock, log, flags } = context;
     const pki = dirname(flags['client-ca-file']);
     const [routes, hosts] = [flags['host-routes'], flags['member-pods-nodes']];
-    context.onStop(showMembers(lab, { server, pki, routes, hosts, clock, log }));
+    const stopwatches = new Stopwatches(lab, { api: new ApiClient(pki, 'members'), server, clock, log });
+    context.onStop(() => stopwatches.stop());
+    stopwatches.start().then(
+      () => giveFilesToUser(context),
+      (err: unknown) => log.warn('could not start the stopwatch', { err }),
+    );
+    const onFault = (member: string, what: string) => stopwatches.notice(member, what);
+    context.onStop(showMembers(lab, { server, pki, routes, hosts, clock, log, onFault }));
     if (flags.tunnel) {
       imageServer.on('connect', (request, socket: Socket) => void serveTunnel(request, socket));
       context.onStop(keepMarker({ api: new ApiClient(pki, 'members'), server, clock, log }, lab.images));
@@ -83,14 +92,19 @@ export interface ShowOptions extends Pick<Context, 'clock' | 'log'> {
   readonly pki: string;
   readonly routes: readonly string[];
   readonly hosts?: readonly string[];
+  /** Called when a running container has exited or was paused, unless a save or a reset is running. */
+  readonly onFault?: (member: string, what: string) => void;
 }
 
 /** Shows the lab's components as pods, and applies the nodes' labels and taints. Returns a function that stops this. */
 export function showMembers(
   lab: ContainerLab,
-  { server, pki, routes, hosts, clock, log }: ShowOptions,
+  { server, pki, routes, hosts, clock, log, onFault }: ShowOptions,
 ): () => void {
-  const watch = watchContainers(lab, routes, clock, log);
+  const watch = watchContainers(lab, routes, clock, log, async ({ member, kind, state }) => {
+    if (!TIMED_KINDS.includes(kind) || (await isTurnTaken(new SaveFolder(lab.images).path))) return;
+    onFault?.(member, state === 'paused' ? 'paused' : 'went down');
+  });
   const read = async () => {
     const members = (await watch.read()).toSorted((a, b) => (a.member < b.member ? -1 : 1));
     const hasKindObjects = members.some(({ command }) => command.includes('--pod-bound-helpers=true'));

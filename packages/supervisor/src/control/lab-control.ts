@@ -1,5 +1,7 @@
 import { harmless } from '@kubelab/component-base/errors';
-import { lastFault, type RunningLab } from '@kubelab/lab';
+import type { Timing } from '@kubelab/inspect/stopwatch';
+import type { RunningLab } from '@kubelab/lab';
+import { readStopwatches } from '@kubelab/lab/fault-log';
 import { isTurnTaken, SaveFolder } from '@kubelab/lab/saves';
 import { memberOfPod } from '../core/member-pods.ts';
 import { usageOfPods } from './member-usage.ts';
@@ -20,7 +22,7 @@ export function labControl(lab: RunningLab): LabControl {
         members: members.map((each) =>
           each.state === 'running' ? { ...each, store: stores?.get(each.name) } : each,
         ),
-        lastFault: await lastFault(lab.images),
+        timings: (await readStopwatches<Timing>(lab.images))?.timings ?? [],
         isBusy: await isTurnTaken(new SaveFolder(lab.images).path),
       };
     },

@@ -1,14 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import { errorMessage, listen } from '@kubelab/component-base';
-import {
-  isOperation,
-  type LastFault,
-  type MemberLog,
-  type Operation,
-  OPERATIONS,
-  type RunningMember,
-} from '@kubelab/lab';
+import type { Timing } from '@kubelab/inspect/stopwatch';
+import { isOperation, type MemberLog, type Operation, OPERATIONS, type RunningMember } from '@kubelab/lab';
 import { identityOf, type TlsFiles } from '@kubelab/lab/api';
 import type { Site } from '@kubelab/lab/saves';
 import { DASHBOARD_USER } from '@kubelab/pki/names';
@@ -33,7 +27,8 @@ export interface ControlledLab {
   readonly name: string;
   readonly driver: string;
   readonly members: readonly (RunningMember & { readonly store?: StoreStatus | undefined })[];
-  readonly lastFault?: LastFault | undefined;
+  /** The latest faults, oldest first. */
+  readonly timings?: readonly Timing[];
   /** Whether a save or a reset is running. */
   readonly isBusy?: boolean;
 }

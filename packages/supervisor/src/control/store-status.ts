@@ -35,9 +35,9 @@ export class StoreReader {
     this.#open = open;
   }
 
-  /** Returns each member's status by name, omitting members that do not respond. */
-  async read(): Promise<ReadonlyMap<string, StoreStatus>> {
-    const names = [...(await this.#connect()).urls.keys()];
+  /** Returns each member's status by name, omitting members that do not respond. By default, all are asked. */
+  async read(only?: readonly string[]): Promise<ReadonlyMap<string, StoreStatus>> {
+    const names = [...(await this.#connect()).urls.keys()].filter((name) => only?.includes(name) ?? true);
     const answers = await Promise.allSettled(
       names.map((name) => this.#ask(name, '/v3/maintenance/status', {})),
     );

@@ -1,6 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { PassThrough } from 'node:stream';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Clock } from '@kubelab/component-base';
 import { harmless, ifMissing } from '@kubelab/component-base/errors';
 import {
@@ -23,6 +24,7 @@ import { storeOfFolder } from './store-status.ts';
  * polls.
  */
 const LEADERS_MS = 2000;
+const LEADERS_WAIT_MS = 700;
 
 /**
  * Returns a `RunningLab` for a lab whose members run as local processes. The plan is reread on each call, because commands can change it.
@@ -37,10 +39,11 @@ export function supervisedLab(folder: LabFolder, clock: Clock): RunningLab {
       const lab = await openFolder(folder);
       if (clock.monotonic() - askedMs > LEADERS_MS) {
         askedMs = clock.monotonic();
-        // This is not awaited, so that a paused member does not delay the dashboard.
-        void upstreamLeaders(lab)
+        const asking = upstreamLeaders(lab)
           .catch(harmless('no leader is shown until the next poll'))
           .then((names) => (leaders = names ?? []));
+        // A paused member must not delay the dashboard for long.
+        await Promise.race([asking, delay(LEADERS_WAIT_MS, undefined, { ref: false })]);
       }
       const states = await lab.driver.status(lab);
       const members = describeLab(lab.plan).members.map(({ name, kind, program, leadsUnelected }) => {

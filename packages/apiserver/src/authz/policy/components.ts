@@ -105,6 +105,15 @@ export const componentRoles: readonly BootstrapRole[] = [
     subjects: [user('kubelab:members')],
   },
   {
+    name: 'kubelab:stopwatch',
+    rules: [
+      allow('list watch').of('', 'pods'),
+      allow('list watch').of('discovery.k8s.io', 'endpointslices'),
+      allow('list watch').of('coordination.k8s.io', 'leases'),
+    ],
+    subjects: [user('kubelab:members')],
+  },
+  {
     name: 'kubelab:ingress',
     rules: [
       allow('list watch').of('networking.k8s.io', 'ingresses ingressclasses'),

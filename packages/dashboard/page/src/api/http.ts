@@ -13,6 +13,10 @@ export class ApiError extends Error {
     this.status = status;
   }
 
+  static noResponse(): ApiError {
+    return new ApiError(0, undefined, 'The dashboard server is not responding.');
+  }
+
   /** Whether the same request may succeed later. */
   get isTemporary(): boolean {
     return this.code === 0 || this.code === 429 || this.code >= 500;
@@ -31,9 +35,7 @@ export function onSessionExpired(act: () => void): void {
 
 export async function askText(path: string, ask: Ask = {}): Promise<string> {
   const { code, text } = await source.ask(path, ask).catch((error: unknown) => {
-    throw ask.signal?.aborted === true
-      ? error
-      : new ApiError(0, undefined, 'The dashboard server is not responding.');
+    throw ask.signal?.aborted === true ? error : ApiError.noResponse();
   });
   if (code < 300) return text;
   // The server writes errors in the format that was requested.

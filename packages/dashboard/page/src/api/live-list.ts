@@ -99,6 +99,18 @@ class LiveList {
     };
   }
 
+  /** Abandons the current request or watch, and lists the objects again. */
+  relist(): void {
+    if (this.#running === undefined) return;
+    this.#running.abort();
+    this.#running = new AbortController();
+    this.#stopWatching();
+
+    const { signal } = this.#running;
+    this.#show({ ...this.objects, isOld: this.objects.isLoaded });
+    this.#retry = setTimeout(() => void this.#list(signal), RELIST_MS);
+  }
+
   #stopIfUnused(): void {
     if (this.#listeners.size > 0) return;
     this.#running?.abort();
@@ -138,9 +150,7 @@ class LiveList {
         return;
 
       // The watch's revision was compacted, or an event cannot be read, so everything is listed again.
-      this.#stopWatching();
-      this.#show({ ...this.objects, isOld: true });
-      this.#retry = setTimeout(() => void this.#list(signal), RELIST_MS);
+      this.relist();
     };
     const onEnd = (why: string) => {
       this.#stream = undefined;
@@ -186,6 +196,10 @@ class LiveList {
 }
 
 const lists = new Map<string, LiveList>();
+
+export function relistAll(): void {
+  for (const list of lists.values()) list.relist();
+}
 
 /** Returns the live list for a path. All callers with the same path and `accept` type share one list. */
 export function liveList(path: string, accept = AS_OBJECTS): LiveList {

@@ -1,3 +1,4 @@
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import { CHANNEL_PROTOCOL, decodeEvent, type PageMessage, SESSION_NAME } from '@kubelab/ui-common/channel';
 import type { Answer, Ask, Source, Stream, StreamHandlers } from './source.ts';
 
@@ -77,6 +78,12 @@ class Channel {
 
 const channel = new Channel();
 
+/**
+ * A browser opens six connections to a server, and reads of the API hang while etcd has no quorum. One connection
+ * stays free, so that the user can see the outage and end it.
+ */
+const apiReads = new Semaphore(5);
+
 async function askOnce(path: string, { method = 'GET', body, type, accept, signal }: Ask): Promise<Answer> {
   const response = await fetch(path, {
     method,
@@ -100,11 +107,14 @@ export const liveSource: Source = {
   // Sends a request. Reads and idempotent writes are retried, because Chromium cancels requests when the
   // machine's IP addresses change, which can happen when a node starts.
   async ask(path, ask) {
+    const isRead = (ask.method ?? 'GET') === 'GET';
     for (let attempt = 1; ; attempt++) {
       try {
-        return await askOnce(path, ask);
+        return await (isRead && path.startsWith('/k8s/')
+          ? apiReads.run(() => askOnce(path, ask))
+          : askOnce(path, ask));
       } catch (error) {
-        const canRetry = (ask.method ?? 'GET') === 'GET' || ask.isIdempotent === true;
+        const canRetry = isRead || ask.isIdempotent === true;
         if (!canRetry || ask.signal?.aborted === true || attempt === ATTEMPTS_MAX) throw error;
         await new Promise((resolve) => setTimeout(resolve, RETRY_MS[0]));
       }

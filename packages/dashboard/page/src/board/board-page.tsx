@@ -1,34 +1,32 @@
 import { isMemberPod } from '@kubelab/api/pods';
-import { obstacle } from '@kubelab/inspect/obstacle';
-import { useCallback, useMemo, useRef, useState, useEffect } from 'preact/hooks';
+import { leadersOf } from '@kubelab/inspect/members';
+import type { RefObject } from 'preact';
+import { useCallback, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { layoutBoard } from '../../../src/core/board-layout.ts';
 import { summarize } from '../../../src/core/summary.ts';
 import { countWorkloads, selects, workloadOf } from '../../../src/core/workloads.ts';
-import { labAt, lab as labStore } from '../api/lab.ts';
+import { type Lab, labAt, lab as labStore, type Member } from '../api/lab.ts';
 import { moment } from '../api/moment.ts';
+import { session } from '../api/session.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
+import { useCan } from '../api/use-can.ts';
 import { useObjects } from '../api/use-objects.ts';
 import { Problems } from '../objects/problems.tsx';
-import { RecordedStopwatch, StopwatchCard } from './stopwatch-card.tsx';
+import { Boundary } from '../shell/boundary.tsx';
 import { Button } from '../shell/button.tsx';
+import { Command } from '../shell/command.tsx';
 import { Cells } from './cells.tsx';
 import { DemoCard } from './demo.tsx';
-import { dismissStopwatch, useFaults } from './faults.ts';
-import { leadersOf } from './leaders.ts';
+import { doubtOf } from './doubt.ts';
+import { useMayControl } from './faults.tsx';
 import { Members } from './members.tsx';
-import { NodeBox } from './node-box.tsx';
+import { drains } from './node-actions.tsx';
+import { type Allowed, NodeBox } from './node-box.tsx';
 import { NodeCard, PodCard } from './pick-card.tsx';
-import {
-  type LeaseObject,
-  type NodeObject,
-  PATHS,
-  type PodObject,
-  type ServiceObject,
-  type SliceObject,
-} from './types.ts';
+import { RecordedStopwatch, Stopwatches } from './stopwatch-card.tsx';
+import { type LeaseObject, type NodeObject, PATHS, type PodObject, type ServiceObject } from './types.ts';
 import { type Lit, Workloads } from './workloads.tsx';
-import type { RefObject } from 'preact';
 
 /** The start page: nodes with their pods, the control plane beside them, and a stopwatch when something fails. */
 export function BoardPage() {
@@ -36,13 +34,21 @@ export function BoardPage() {
   const pods = useObjects<PodObject>(PATHS.pods);
   const podItems = useMemo(() => pods.items.filter((pod) => !isMemberPod(pod)), [pods.items]);
   const services = useObjects<ServiceObject>(PATHS.services);
-  const slices = useObjects<SliceObject>(PATHS.slices);
   const leases = useObjects<LeaseObject>(PATHS.leases);
   const at = useStore(moment);
   const present = useStore(labStore);
   const lab = useMemo(() => labAt(present, at), [present, at]);
-  const leaders = useMemo(() => leadersOf(lab, leases.items), [lab, leases.items]);
-  const faults = useFaults({ nodes: nodes.items, pods: podItems, slices: slices.items }, present, leaders);
+  const leaders = useMemo(
+    () => leadersOf(lab?.members ?? [], leases.isOld ? [] : leases.items),
+    [lab, leases],
+  );
+  // The past can be viewed but not changed.
+  const isLive = at === undefined && !source.isReadOnly;
+  const may = useAllowed(isLive);
+  // A recording has the state of every moment, even of an outage.
+  const doubt = doubtOf(isLive ? lab : undefined, nodes, pods);
+  const isOld = doubt !== undefined || (!source.isReadOnly && (nodes.isOld || pods.isOld));
+  const error = nodes.error ?? pods.error;
 
   const [choice, setChoice] = useState<Lit | undefined>();
   const [picked, setPicked] = useState<{ kind: 'pod' | 'node'; uid: string } | undefined>();
@@ -59,9 +65,7 @@ export function BoardPage() {
     zoom,
     podCounts: sorted.map(({ metadata }) => byNode.get(metadata.name)?.length ?? 0),
   });
-  // The past can be viewed but not changed.
-  const isLive = at === undefined && !source.isReadOnly;
-  const members = new Map(lab?.members.map((member) => [member.name, member]));
+  const members = useMembers(lab);
   const hasNames = layout.density === 'names';
   const unplaced = byNode.get('') ?? NO_PODS;
 
@@ -86,8 +90,8 @@ export function BoardPage() {
     <>
       <header class="board-head">
         <h1 class="headline">
-          {nodes.isLoaded ? summary.headline : (REFUSALS[nodes.error?.code ?? 0] ?? 'Loading the lab …')}
-          <small>{pods.isLoaded ? summary.detail : ' '}</small>
+          {doubt?.headline ?? summary.headline}
+          <small>{doubt?.detail ?? (pods.isLoaded ? summary.detail : ' ')}</small>
         </h1>
         <div class="zoom">
           <Button
@@ -106,16 +110,27 @@ export function BoardPage() {
           </Button>
         </div>
       </header>
-      {nodes.error !== undefined && <p class="notice is-bad">{nodes.error.message}</p>}
+      {/* If the whole lab is unreachable, the page already says so. */}
+      {error !== undefined && present?.error?.isTemporary !== true && error.code !== 401 && (
+        <div class="notices">
+          <p class="notice is-bad">{error.message}</p>
+          {error.code === 403 && (
+            <p>
+              <a class="button" href="#/objects">
+                Open the objects{session.value.namespace && ` in namespace ${session.value.namespace}`}
+              </a>
+            </p>
+          )}
+        </div>
+      )}
       <div class="board">
-        <div ref={box}>
+        <div ref={box} class={isOld ? 'is-old' : ''}>
           <div
             class={`nodes is-${layout.density}${lit === undefined ? '' : ' is-lighting'}`}
             style={{ '--columns': String(layout.columns) }}
           >
-            {/* Show the nodes only after pods and EndpointSlices have loaded. Otherwise existing pods would be animated as new ones,
-                and the recovery stopwatch would not know which Services select them. */}
-            {(pods.isLoaded && (slices.isLoaded || slices.error !== undefined) ? sorted : []).map((node) => (
+            {/* Wait for the pods, because they would otherwise be animated as new ones. */}
+            {(pods.isLoaded || pods.error !== undefined ? sorted : []).map((node) => (
               <NodeBox
                 key={node.metadata.name}
                 node={node}
@@ -124,11 +139,11 @@ export function BoardPage() {
                 hasNames={hasNames}
                 isRoomy={layout.isRoomy}
                 isBar={layout.density === 'bars'}
-                isLive={isLive}
+                may={may}
+                arePodsKnown={pods.isLoaded}
                 lit={lit}
                 onPick={onPick}
                 onPickNode={onPickNode}
-                onAct={faults.act}
               />
             ))}
           </div>
@@ -140,22 +155,16 @@ export function BoardPage() {
               <Cells pods={unplaced} hasNames={hasNames} lit={lit} onPick={onPick} />
             </section>
           )}
-          <DemoCard workloads={workloads} />
+          <Drains />
+          {!isOld && <DemoCard workloads={workloads} />}
           {pods.isLoaded && (
             <Workloads workloads={workloads} services={services.items} choice={choice} onChoose={setChoice} />
           )}
-          {isLive && pods.isLoaded && <Problems />}
+          <Boundary>{isLive && pods.isLoaded && doubt === undefined && <Problems />}</Boundary>
         </div>
         <aside class="aside">
           {source.replay !== undefined && <RecordedStopwatch replay={source.replay} />}
-          {faults.watch !== undefined && (
-            <StopwatchCard
-              watch={faults.watch}
-              nowMs={faults.nowMs}
-              hindrance={obstacle(present?.members ?? [], faults.watch.member)}
-              onDismiss={dismissStopwatch}
-            />
-          )}
+          <Stopwatches />
           {pickedPod !== undefined && (
             <PodCard
               pod={pickedPod}
@@ -170,22 +179,47 @@ export function BoardPage() {
               pods={byNode.get(pickedNode.metadata.name) ?? NO_PODS}
               lit={lit}
               onPick={onPick}
-              onAct={faults.act}
+              may={may}
+              arePodsKnown={pods.isLoaded}
               onClose={onClose}
             />
           )}
-          {lab !== undefined && <Members lab={lab} leaders={leaders} onAct={faults.act} />}
+          {lab !== undefined && <Members lab={lab} leaders={leaders} mayControl={may.control} />}
         </aside>
       </div>
     </>
   );
 }
 
-const REFUSALS: Readonly<Record<number, string>> = {
-  401: 'The token was rejected.',
-  403: 'This token is not allowed to list nodes.',
-};
+/** Shows what each drain is waiting for. */
+function Drains() {
+  return (
+    <div class="notices" role="status">
+      {[...useStore(drains)].map(([node, { text, command, stop }]) => (
+        <div key={node} class="notice drain-notice">
+          <p>{text}</p>
+          <Command text={command} />
+          <Button onClick={() => stop.abort()}>Stop draining</Button>
+        </div>
+      ))}
+    </div>
+  );
+}
+
+function useAllowed(isLive: boolean): Allowed {
+  const control = useMayControl() && isLive;
+  const cordon = useCan({ verb: 'patch', resource: 'nodes' }) === true && isLive;
+  const drain = useCan({ verb: 'create', resource: 'pods', subresource: 'eviction' }) === true && cordon;
+  return useMemo(() => ({ control, cordon, drain }), [control, cordon, drain]);
+}
+
 const NO_PODS: readonly PodObject[] = [];
+
+/** Returns the nodes' members by name. They keep their identity until one changes, so that no node is re-rendered. */
+function useMembers(lab: Lab | undefined): ReadonlyMap<string, Member> {
+  const nodes = lab?.members.filter(({ kind }) => kind === 'node') ?? [];
+  return useMemo(() => new Map(nodes.map((member) => [member.name, member])), [JSON.stringify(nodes)]);
+}
 
 /** Groups pods by node. If a node's pods have not changed, its previous array is reused, so that the node is not re-rendered. */
 function useGroups(pods: readonly PodObject[]): ReadonlyMap<string, readonly PodObject[]> {
@@ -229,9 +263,10 @@ function litPods(choice: Lit | undefined, pods: readonly PodObject[]): ReadonlyS
 function useWidth(): [RefObject<HTMLDivElement | null>, number] {
   const box = useRef<HTMLDivElement>(null);
   const [widthPx, setWidth] = useState(1000);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const element = box.current;
     if (element === null) return undefined;
+    setWidth(element.clientWidth);
     const observer = new ResizeObserver(([entry]) => setWidth(entry?.contentRect.width ?? 1000));
     observer.observe(element);
     return () => observer.disconnect();

@@ -1,7 +1,7 @@
 import { imageWaitOf } from '@kubelab/inspect/image-wait';
 import { keyOf } from '@kubelab/inspect/objects';
 import { memo } from 'preact/compat';
-import { podState } from '../../../src/core/pod-state.ts';
+import { podState, podStateText } from '../../../src/core/pod-state.ts';
 import { workloadOf } from '../../../src/core/workloads.ts';
 import type { NodeObject, PodObject } from './types.ts';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -46,7 +46,7 @@ interface CellProps {
 }
 
 const Cell = memo(({ pod, imageWait, hasName, isGone, isNew, isLit, onPick }: CellProps) => {
-  const { tone, word } = podState(pod);
+  const [{ tone }, word] = [podState(pod), podStateText(pod)];
   const { name, namespace } = pod.metadata;
   const classes = `cell tone-${tone}${isGone ? ' is-gone' : ''}${isNew ? ' is-new' : ''}${isLit ? ' is-lit' : ''}`;
   const state = imageWait === undefined ? word : `${word}, ${imageWait}`;

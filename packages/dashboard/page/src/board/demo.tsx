@@ -7,14 +7,17 @@ import { lab } from '../api/lab.ts';
 import { moment } from '../api/moment.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
+import { useCan } from '../api/use-can.ts';
 import { isLessonNode } from '../lesson/lesson-node.ts';
 import { Button } from '../shell/button.tsx';
-import { notifyOnError } from '../shell/notices.tsx';
+import { forThisLab } from '../shell/command.tsx';
+import { notifyDone, notifyOnError } from '../shell/notices.tsx';
 
 /** The empty state of the board, with a button that starts the demo. */
 export function FirstSteps() {
   const [isStarting, setStarting] = useState(false);
-  const isLive = useStore(moment) === undefined && !source.isReadOnly;
+  const mayStart = useCan({ verb: 'create', resource: 'namespaces' }) === true;
+  const isLive = useStore(moment) === undefined && mayStart;
   const members = useStore(lab)?.members;
   const start = () => {
     setStarting(true);
@@ -59,10 +62,11 @@ export function DemoCard({ workloads }: { readonly workloads: readonly WorkloadC
           : 'Open the demo next to the dashboard and kill a node to see requests fail and recover.'}{' '}
         {access === 'forward' && (
           <>
-            <code>kubelab open svc/front -n {DEMO_NAMESPACE} --forward</code> gives it a port to forward.{' '}
+            <code>{forThisLab(`kubelab open svc/front -n ${DEMO_NAMESPACE} --forward`)}</code> gives it a port
+            to forward.{' '}
           </>
         )}
-        <code>kubelab demo --remove</code> deletes it.
+        <code>{forThisLab('kubelab demo --remove')}</code> deletes it.
       </p>
       {isServed && access === 'link' && url !== undefined && (
         <a class="button is-main" href={url} target="_blank" rel="noreferrer">
@@ -83,4 +87,5 @@ async function applyDemo(): Promise<void> {
       isIdempotent: true,
     });
   }
+  notifyDone('The demo was deployed.', 'kubelab demo');
 }

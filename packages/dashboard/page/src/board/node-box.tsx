@@ -2,17 +2,26 @@ import { isNodeReady } from '@kubelab/api/conditions';
 import { memo } from 'preact/compat';
 import { podState, type PodTone } from '../../../src/core/pod-state.ts';
 import type { Member } from '../api/lab.ts';
-import { Menu } from '../shell/menu.tsx';
+import { Menu, type MenuItem } from '../shell/menu.tsx';
 import { notifyOnError } from '../shell/notices.tsx';
 import { Cells, type CellsProps } from './cells.tsx';
-import { type Act, memberActions, KillOrStart } from './members.tsx';
-import { cordon, drain } from './node-actions.ts';
+import { memberActions, KillOrStart, troubleOf } from './members.tsx';
+import { cordon, drain } from './node-actions.tsx';
 import type { NodeObject, PodObject } from './types.ts';
+
+/** The actions to offer. None is offered for the past. */
+export interface Allowed {
+  readonly control: boolean;
+  readonly cordon: boolean;
+  readonly drain: boolean;
+}
 
 export interface NodeProps extends Omit<CellsProps, 'hasNames'> {
   readonly node: NodeObject;
   readonly member: Member | undefined;
-  readonly onAct: Act;
+  readonly may: Allowed;
+  /** False if the pods cannot be listed. */
+  readonly arePodsKnown: boolean;
 }
 
 interface Props extends NodeProps {
@@ -20,17 +29,15 @@ interface Props extends NodeProps {
   readonly isRoomy: boolean;
   /** With very many nodes, each node is drawn as just a name and a bar that is split by pod state. */
   readonly isBar: boolean;
-  /** False while the dashboard shows a past state of the cluster. Past states are read-only. */
-  readonly isLive: boolean;
   readonly onPickNode: (node: NodeObject) => void;
 }
 
 export const NodeBox = memo((props: Props) => {
-  const { node, member, pods, hasNames, isRoomy, isLive, lit, onPick, onPickNode, onAct } = props;
+  const { node, member, pods, hasNames, isRoomy, may, arePodsKnown, lit, onPick, onPickNode } = props;
   const { name } = node.metadata;
   const ready = isNodeReady(node);
   const isCordoned = node.spec?.unschedulable === true;
-  const isDown = member !== undefined && member.state !== 'running';
+  const isDown = member !== undefined && troubleOf(member) !== undefined;
   const word = wordOf(ready, isCordoned, member);
   const classes = `node${ready ? '' : ' is-silent'}${isDown || !ready ? ' is-down' : ''}`;
   const tone = ready && !isDown ? (isCordoned ? 'starting' : 'ready') : 'failing';
@@ -41,7 +48,7 @@ export const NodeBox = memo((props: Props) => {
         <button type="button" class="node-bar plain" onClick={() => onPickNode(node)} title={name}>
           <span class={`lamp tone-${tone}`} />
           <b>{name}</b>
-          <small>{lit === undefined ? pods.length : litCount}</small>
+          <small>{!arePodsKnown ? '' : lit === undefined ? pods.length : litCount}</small>
           <PodBar pods={pods} />
         </button>
       </section>
@@ -56,28 +63,30 @@ export const NodeBox = memo((props: Props) => {
         </button>
         {isRoomy && <span class="node-word">{word}</span>}
         <span class="acts">
-          {isLive && isRoomy && member !== undefined && <KillOrStart member={member} onAct={onAct} />}
-          {isLive && (
-            <Menu
-              label={`More actions for ${name}`}
-              items={[
-                ...memberActions(member, onAct),
-                {
-                  label: isCordoned ? 'Uncordon' : 'Cordon',
-                  act: () => notifyOnError(() => cordon(node, !isCordoned)),
-                },
-                { label: 'Drain', isHidden: isDown, act: () => notifyOnError(() => drain(node, pods)) },
-              ]}
-            >
-              ⋯
-            </Menu>
-          )}
+          {may.control && isRoomy && member !== undefined && <KillOrStart member={member} />}
+          <Menu label={`More actions for ${name}`} items={nodeActions(props)}>
+            ⋯
+          </Menu>
         </span>
       </header>
-      <Cells pods={pods} node={node} hasNames={hasNames} lit={lit} onPick={onPick} />
+      {arePodsKnown && <Cells pods={pods} node={node} hasNames={hasNames} lit={lit} onPick={onPick} />}
     </section>
   );
 });
+
+export function nodeActions({ node, member, may }: NodeProps): MenuItem[] {
+  const isCordoned = node.spec?.unschedulable === true;
+  const isUp = member === undefined || troubleOf(member) === undefined;
+  return [
+    ...(may.control && member !== undefined ? memberActions(member) : []),
+    {
+      label: isCordoned ? 'Uncordon' : 'Cordon',
+      isHidden: !may.cordon,
+      act: () => notifyOnError(() => cordon(node, !isCordoned)),
+    },
+    { label: 'Drain', isHidden: !may.drain || !isUp, act: () => notifyOnError(() => drain(node)) },
+  ];
+}
 
 const TONES: readonly PodTone[] = ['ready', 'done', 'starting', 'waiting', 'leaving', 'failing'];
 

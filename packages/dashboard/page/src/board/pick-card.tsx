@@ -1,13 +1,13 @@
 import { isNodeReady } from '@kubelab/api/conditions';
 import { imageWaitOf } from '@kubelab/inspect/image-wait';
-import { podState } from '../../../src/core/pod-state.ts';
-import { source } from '../api/source.ts';
-import { Button } from '../shell/button.tsx';
+import { podStateText } from '../../../src/core/pod-state.ts';
+import { counted } from '../../../src/core/summary.ts';
+import { useCan } from '../api/use-can.ts';
 import { CardHead } from '../shell/card-head.tsx';
+import { Menu } from '../shell/menu.tsx';
 import { link } from '../shell/route.ts';
 import { Cells } from './cells.tsx';
-import { memberActions } from './members.tsx';
-import type { NodeProps } from './node-box.tsx';
+import { nodeActions, type NodeProps } from './node-box.tsx';
 import type { NodeObject, PodObject } from './types.ts';
 
 interface Closable {
@@ -18,12 +18,14 @@ interface Closable {
 export function PodCard({ pod, node, onClose }: { pod: PodObject; node: NodeObject | undefined } & Closable) {
   const imageWait = imageWaitOf(pod, node);
   const { name, namespace = '' } = pod.metadata;
+  const mayReadLogs = useCan({ verb: 'get', resource: 'pods', subresource: 'log', namespace, name });
+  const mayExec = useCan({ verb: 'create', resource: 'pods', subresource: 'exec', namespace, name });
   const to = (tab?: string) => link(['objects', '-', 'v1', 'pods', namespace, name], { tab });
   return (
     <section class="pick card" aria-label={`Pod ${name}`}>
       <CardHead title={name} onClose={onClose} />
       <p>
-        {podState(pod).word} · {namespace}
+        {podStateText(pod)} · {namespace}
         {pod.spec?.nodeName === undefined ? '' : ` · ${pod.spec.nodeName}`}
       </p>
       {imageWait !== undefined && <p class="image-wait">Waiting for an image: {imageWait}</p>}
@@ -31,10 +33,12 @@ export function PodCard({ pod, node, onClose }: { pod: PodObject; node: NodeObje
         <a class="button" href={to()}>
           Details
         </a>
-        <a class="button" href={to('logs')}>
-          Logs
-        </a>
-        {!source.isReadOnly && (
+        {mayReadLogs && (
+          <a class="button" href={to('logs')}>
+            Logs
+          </a>
+        )}
+        {mayExec && (
           <a class="button" href={to('terminal')}>
             Terminal
           </a>
@@ -48,28 +52,30 @@ export function PodCard({ pod, node, onClose }: { pod: PodObject; node: NodeObje
 }
 
 /** Shows the details of one node. The card always lists the node's pods by name, even if the board is too crowded to show pod names. */
-export function NodeCard({ node, member, pods, lit, onPick, onAct, onClose }: NodeProps & Closable) {
+export function NodeCard(props: NodeProps & Closable) {
+  const { node, pods, arePodsKnown, lit, onPick, onClose } = props;
   const { name } = node.metadata;
-  const actions = memberActions(member, onAct).filter(({ isHidden }) => !isHidden);
   return (
     <section class="pick card" aria-label={`Node ${name}`}>
       <CardHead title={name} onClose={onClose} />
       <p>
-        {isNodeReady(node) ? 'Ready' : 'Not ready'} · {pods.length} pods
+        {isNodeReady(node) ? 'Ready' : 'NotReady'}
+        {node.spec?.unschedulable === true && ',SchedulingDisabled'}
+        {arePodsKnown && ` · ${counted(pods.length, 'pod')}`}
       </p>
       <div class="links">
         <a class="button" href={link(['objects', '-', 'v1', 'nodes', '-', name])}>
           Details
         </a>
-        {actions.slice(0, 2).map(({ label, isDanger, act }) => (
-          <Button key={label} class={isDanger ? 'is-danger' : ''} onClick={act}>
-            {label}
-          </Button>
-        ))}
+        <Menu label={`Actions for ${name}`} className="button" items={nodeActions(props)}>
+          Actions
+        </Menu>
       </div>
-      <div class={`pick-pods is-names${lit === undefined ? '' : ' is-lighting'}`}>
-        <Cells pods={pods} node={node} hasNames lit={lit} onPick={onPick} />
-      </div>
+      {arePodsKnown && (
+        <div class={`pick-pods is-names${lit === undefined ? '' : ' is-lighting'}`}>
+          <Cells key={name} pods={pods} node={node} hasNames lit={lit} onPick={onPick} />
+        </div>
+      )}
     </section>
   );
 }

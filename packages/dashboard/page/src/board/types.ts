@@ -1,10 +1,9 @@
 import type { LeaseSpec } from '@kubelab/api';
-import type { EndpointSliceLike, NodeLike, PodLike } from '@kubelab/inspect/objects';
+import type { NodeLike, PodLike } from '@kubelab/inspect/objects';
 import type { KubeObject } from '../api/live-list.ts';
 
 export type PodObject = KubeObject & PodLike;
 export type NodeObject = KubeObject & NodeLike;
-export type SliceObject = KubeObject & EndpointSliceLike;
 export type ServiceObject = KubeObject & {
   readonly spec?: { readonly selector?: Readonly<Record<string, string>> | null };
 };
@@ -14,10 +13,5 @@ export const PATHS = {
   pods: '/api/v1/pods',
   nodes: '/api/v1/nodes',
   services: '/api/v1/services',
-  slices: '/apis/discovery.k8s.io/v1/endpointslices',
   leases: '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases',
 } as const;
-
-export function nodeLeasePath(node: string): string {
-  return `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases?fieldSelector=metadata.name%3D${encodeURIComponent(node)}`;
-}

@@ -1,4 +1,5 @@
 import type { WorkloadCount } from '../../../src/core/workloads.ts';
+import { useShowMore } from '../shell/show-more.tsx';
 import { FirstSteps } from './demo.tsx';
 import type { ServiceObject } from './types.ts';
 
@@ -15,18 +16,19 @@ interface Props {
   readonly onChoose: (choice: Lit | undefined) => void;
 }
 
-/** The board shows at most this many workloads; the objects page lists them all. */
-const SHOWN_MAX = 40;
+const SHOWN_AT_FIRST = 40;
 
 export function Workloads({ workloads, services, choice, onChoose }: Props) {
   const selecting = services.filter(({ spec }) => Object.keys(spec?.selector ?? {}).length > 0);
+  const [shownWorkloads, moreWorkloads] = useShowMore(workloads, SHOWN_AT_FIRST, 'workloads');
+  const [shownServices, moreServices] = useShowMore(selecting, SHOWN_AT_FIRST, 'Services');
   if (workloads.length === 0 && selecting.length === 0) return <FirstSteps />;
   const toggle = (lit: Lit) => () => onChoose(choice?.key === lit.key ? undefined : lit);
   return (
     <section class="workloads" aria-label="Workloads and Services">
       <p class="label">Select a workload to highlight its pods</p>
       <ul>
-        {workloads.slice(0, SHOWN_MAX).map((workload) => (
+        {shownWorkloads.map((workload) => (
           <li key={workload.key}>
             <button
               type="button"
@@ -42,7 +44,7 @@ export function Workloads({ workloads, services, choice, onChoose }: Props) {
             </button>
           </li>
         ))}
-        {selecting.slice(0, SHOWN_MAX).map((service) => {
+        {shownServices.map((service) => {
           const { uid = '', name } = service.metadata;
           return (
             <li key={uid}>
@@ -59,6 +61,7 @@ export function Workloads({ workloads, services, choice, onChoose }: Props) {
           );
         })}
       </ul>
+      {moreWorkloads} {moreServices}
     </section>
   );
 }

@@ -3,7 +3,6 @@ import type { CourseRow, CurrentLesson } from '@kubelab/ui-common/lesson';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { lab, type Member, operate } from '../api/lab.ts';
 import { useStore } from '../api/store.ts';
-import { dismissStopwatch } from '../board/faults.ts';
 import { Button } from '../shell/button.tsx';
 import { notifyOnError } from '../shell/notices.tsx';
 import { isLessonNode } from './lesson-node.ts';
@@ -21,9 +20,6 @@ export function LessonPane() {
   const [listsCourse, setListsCourse] = useState(false);
   const { current, ownKubeconfig, problem } = view ?? {};
   useEffect(() => setListsCourse(false), [current?.round]);
-  const isResetting = current?.pageIndex === 0 && current.state === 'preparing';
-  // When a new lesson starts, dismiss the recovery stopwatch, because it times a fault from the previous lesson.
-  useEffect(() => (isResetting ? dismissStopwatch() : undefined), [isResetting]);
   // The terminal opens after the intro's scripts have run, so that it gets the variables they set.
   const hasBegun = current !== undefined && (current.pageIndex > 0 || current.state === 'ready');
   const type: Typist = ownKubeconfig === undefined ? (text) => typist.current?.(text) : undefined;

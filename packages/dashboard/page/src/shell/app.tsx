@@ -1,7 +1,9 @@
+import { harmless } from '@kubelab/component-base/errors';
+import { commandFor, type CommandTarget } from '@kubelab/ui-common/commands';
 import { useEffect, useState } from 'preact/hooks';
 import type { Session } from '../../../src/core/session.ts';
 import { ApiError, asApiError, askJson, onSessionExpired } from '../api/http.ts';
-import { followLab, lab } from '../api/lab.ts';
+import { followLab } from '../api/lab.ts';
 import { session } from '../api/session.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
@@ -16,6 +18,7 @@ import { Boundary } from './boundary.tsx';
 import { Button } from './button.tsx';
 import { Confirmation } from './dialog.tsx';
 import { Identity } from './identity.tsx';
+import { LabNotice } from './lab-notice.tsx';
 import { Notices } from './notices.tsx';
 import { link, route } from './route.ts';
 import { toggleTheme } from './theme.ts';
@@ -86,7 +89,7 @@ function Shell() {
       </header>
       <Boundary>{!session.value.hasToken && <Lessons />}</Boundary>
       <main class="main">
-        <ServerNotice />
+        <LabNotice />
         <Boundary key={here}>
           {here === 'objects' ? (
             <ObjectsPage />
@@ -108,34 +111,24 @@ function Shell() {
   );
 }
 
-function ServerNotice() {
-  const error = useStore(lab)?.error;
-  return error === undefined ? null : (
-    <div class="notices">
-      <p class="notice" role="status">
-        {error} The dashboard reconnects automatically.
-      </p>
-    </div>
-  );
-}
-
 /** Renders a full-page error if the browser has no access key or the lab is not responding. */
 function Gate({ problem }: { problem: ApiError }) {
   const needsKey = problem.code === 401;
+  const [target, setTarget] = useState<CommandTarget>(session.value);
+  useEffect(() => {
+    if (needsKey)
+      askJson<CommandTarget>('/target').then(setTarget, harmless('the command is then for the default lab'));
+  }, [needsKey]);
   return (
     <div class="gate">
       <h1>{needsKey ? 'This browser has no access key for the lab.' : 'The lab is not responding.'}</h1>
       {needsKey ? (
         <>
-          <p>To get a new address with an access key, run:</p>
-          <pre>./kubelab open</pre>
-          <p>
-            With Compose, run <code>docker compose restart dashboard-1</code>. The new address is the last one
-            in <code>docker compose logs dashboard-1</code>.
-          </p>
+          <p>This command prints a new address with an access key:</p>
+          <pre>{commandFor(target, 'kubelab open')}</pre>
         </>
       ) : (
-        <p>It may be stopped or still starting. The dashboard reconnects automatically.</p>
+        <p>It may be stopped or still starting. The page reconnects when it is back.</p>
       )}
     </div>
   );

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 export interface MenuItem {
   readonly label: string;
@@ -19,28 +19,32 @@ interface Props {
 export function Menu({ label, children, items, className = 'button is-quiet' }: Props) {
   const [isOpen, setOpen] = useState(false);
   const box = useRef<HTMLDivElement>(null);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!isOpen) return undefined;
     box.current?.querySelector<HTMLElement>('.menu-list button')?.focus();
     const close = (event: Event) => {
       if (!(event.target instanceof Node) || box.current?.contains(event.target) !== true) setOpen(false);
     };
-    document.addEventListener('pointerdown', close);
-    return () => document.removeEventListener('pointerdown', close);
+    const stop = new AbortController();
+    for (const type of ['pointerdown', 'focusin']) document.addEventListener(type, close, stop);
+    return () => stop.abort();
   }, [isOpen]);
+  const closeMenu = () => {
+    setOpen(false);
+    box.current?.querySelector<HTMLElement>('button')?.focus();
+  };
   const onKeyDown = (event: KeyboardEvent) => {
     const buttons = [...(box.current?.querySelectorAll<HTMLElement>('.menu-list button') ?? [])];
     const at = buttons.indexOf(document.activeElement as HTMLElement);
     const step = event.key === 'ArrowDown' ? 1 : event.key === 'ArrowUp' ? -1 : 0;
-    if (event.key === 'Escape') {
-      setOpen(false);
-      box.current?.querySelector<HTMLElement>('button')?.focus();
-    } else if (step !== 0 && isOpen) {
+    if (event.key === 'Escape') closeMenu();
+    else if (step !== 0 && isOpen) {
       event.preventDefault();
       buttons[(at + step + buttons.length) % buttons.length]?.focus();
     }
   };
-  if (items.length === 0) return null;
+  const shown = items.filter(({ isHidden }) => isHidden !== true);
+  if (shown.length === 0) return null;
   return (
     <div class="menu" ref={box} onKeyDown={onKeyDown}>
       <button
@@ -55,22 +59,20 @@ export function Menu({ label, children, items, className = 'button is-quiet' }: 
       </button>
       {isOpen && (
         <div class="menu-list" role="menu">
-          {items
-            .filter(({ isHidden }) => isHidden !== true)
-            .map((item) => (
-              <button
-                type="button"
-                role="menuitem"
-                key={item.label}
-                class={item.isDanger === true ? 'is-danger' : ''}
-                onClick={() => {
-                  setOpen(false);
-                  item.act();
-                }}
-              >
-                {item.label}
-              </button>
-            ))}
+          {shown.map((item) => (
+            <button
+              type="button"
+              role="menuitem"
+              key={item.label}
+              class={item.isDanger === true ? 'is-danger' : ''}
+              onClick={() => {
+                closeMenu();
+                item.act();
+              }}
+            >
+              {item.label}
+            </button>
+          ))}
         </div>
       )}
     </div>

@@ -1,14 +1,17 @@
-import { useEffect, useState } from 'preact/hooks';
+import { errorMessage } from '@kubelab/component-base/errors';
+import { outage } from '@kubelab/inspect/obstacle';
 import { plainText } from '@kubelab/inspect/plain-text';
+import { useEffect, useState } from 'preact/hooks';
 import { entryWords, type LogEntry } from '../../../src/core/log-words.ts';
+import type { Summary } from '../../../src/core/summary.ts';
 import { askJson } from '../api/http.ts';
-import { type Lab, lab as labStore, type Member, operate, type Operation } from '../api/lab.ts';
+import { type Lab, lab as labStore, type Member } from '../api/lab.ts';
 import { poll } from '../api/poll.ts';
-import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
-import { memberActions, KillOrStart, toneOf } from '../board/members.tsx';
+import { useCan } from '../api/use-can.ts';
+import { useMayControl } from '../board/faults.tsx';
+import { KillOrStart, memberActions, toneOf, troubleOf } from '../board/members.tsx';
 import { Menu } from '../shell/menu.tsx';
-import { notifyOnError } from '../shell/notices.tsx';
 
 /** An etcd member's view of its Raft group. The ids are etcd member IDs. */
 interface RaftView {
@@ -23,20 +26,30 @@ interface RaftView {
   readonly entries: readonly LogEntry[];
 }
 
+/** Each member's view, or the error of the last read. It is undefined before the first response. */
+type Reads = ReadonlyMap<string, RaftView | string | undefined>;
+
+const LOADING = { headline: 'Loading etcd …', detail: ' ' };
+const UNKNOWN = 'The state of etcd is not known.';
 const POLL_MS = 700;
+const ANSWER_MS = 5000;
 /** A member is shown as lagging once it is this many entries behind. A smaller lag is normal, because replication takes time. */
 const LAGS_FROM = 5;
 
 /** The etcd view: the leader, the log position of each member, and a summary of the latest entries. */
 export function StorePage() {
   const lab = useStore(labStore);
-  const views = useRaftViews(lab);
   const members = (lab?.members ?? []).filter(({ kind }) => kind === 'etcd');
+  const reads = useRaftReads(lab?.error === undefined ? members : []);
+  const views = new Map(
+    [...reads].flatMap(([name, read]) => (typeof read === 'object' ? [[name, read]] : [])),
+  );
   const names = new Map([...views].map(([name, { id }]) => [id, name]));
   const end = Math.max(1, ...[...views.values()].map(({ lastIndex }) => lastIndex));
-  const leader = [...views].find(([, { role }]) => role === 'leader')?.[0];
+  const { headline, detail, leader } = describeEtcd(lab, members, reads);
   const shown = views.get(leader ?? '') ?? [...views.values()][0];
-  if (lab !== undefined && lab.members.length > 0 && members.every(({ program }) => program !== undefined))
+  const mayReadLog = useCan({ verb: 'list', group: '*', resource: '*' });
+  if (members.length > 0 && members.every(({ program }) => program !== undefined))
     return (
       <section class="store-page">
         <header class="board-head">
@@ -54,20 +67,16 @@ export function StorePage() {
     <section class="store-page">
       <header class="board-head">
         <h1 class="headline">
-          {leader === undefined ? 'etcd has no leader.' : `${leader} is the leader.`}
-          <small>
-            {leader === undefined
-              ? 'Writes are blocked until a majority of members elects a leader.'
-              : `Term ${shown?.term}. An entry is committed once a majority of members has stored it.`}
-          </small>
+          {headline}
+          <small>{detail}</small>
         </h1>
       </header>
-      <div class="store-members">
+      <div class={`store-members${lab?.error === undefined ? '' : ' is-old'}`}>
         {members.map((member) => (
           <StoreMember
             key={member.name}
             member={member}
-            view={views.get(member.name)}
+            read={reads.get(member.name)}
             end={end}
             names={names}
           />
@@ -76,6 +85,9 @@ export function StorePage() {
       {shown !== undefined && (
         <section class="card block log-entries">
           <h2>Latest Raft log entries</h2>
+          {mayReadLog === false && (
+            <p class="quiet">They are shown only to users who may list every resource.</p>
+          )}
           <ol>
             {shown.entries.toReversed().map((entry) => (
               <li key={entry.index} class={entry.index > shown.commit ? 'is-open' : ''}>
@@ -93,13 +105,14 @@ export function StorePage() {
 
 interface MemberProps {
   readonly member: Member;
-  readonly view: RaftView | undefined;
+  readonly read: RaftView | string | undefined;
   readonly end: number;
   readonly names: ReadonlyMap<string, string>;
 }
 
-function StoreMember({ member, view, end, names }: MemberProps) {
-  const act = (_: Member, operation: Operation) => notifyOnError(() => operate(member.name, operation));
+function StoreMember({ member, read, end, names }: MemberProps) {
+  const mayControl = useMayControl();
+  const [view, trouble] = [typeof read === 'object' ? read : undefined, troubleOf(member)];
   const behind = view === undefined ? 0 : end - view.lastIndex;
   const voted =
     view?.vote === undefined
@@ -117,15 +130,17 @@ function StoreMember({ member, view, end, names }: MemberProps) {
           <span class={`lamp tone-${toneOf(member)}`} /> {member.name}
         </h2>
         <span class="acts">
-          {!source.isReadOnly && <KillOrStart member={member} onAct={act} />}
-          <Menu label={`Actions for ${member.name}`} items={memberActions(member, act)}>
+          {mayControl && <KillOrStart member={member} />}
+          <Menu label={`Actions for ${member.name}`} items={mayControl ? memberActions(member) : []}>
             ⋯
           </Menu>
         </span>
       </header>
       {view === undefined ? (
         <p class="quiet">
-          {member.state === 'running' ? 'This member is not responding.' : `This member is ${member.state}.`}
+          {trouble !== undefined
+            ? `This member is ${trouble}.`
+            : typeof read === 'string' && `This member could not be read: ${read}`}
         </p>
       ) : (
         <dl class="raft">
@@ -149,26 +164,67 @@ function StoreMember({ member, view, end, names }: MemberProps) {
   );
 }
 
-function useRaftViews(lab: Lab | undefined): ReadonlyMap<string, RaftView> {
-  const [views, setViews] = useState<ReadonlyMap<string, RaftView>>(new Map());
-  const running = (lab?.members ?? [])
-    .filter(({ kind, state, program }) => kind === 'etcd' && state === 'running' && program === undefined)
-    .map(({ name }) => name)
-    .join(' ');
+/** Returns the headline. It says that there is no leader only if that is known. */
+function describeEtcd(
+  lab: Lab | undefined,
+  members: readonly Member[],
+  reads: Reads,
+): Summary & { leader?: string } {
+  if (lab === undefined) return LOADING;
+  if (lab.error?.code === 403)
+    return {
+      headline: 'This token is not allowed to see etcd.',
+      detail: 'That requires permission to list pods in kube-system.',
+    };
+  if (lab.error !== undefined)
+    return { headline: UNKNOWN, detail: lab.error.isTemporary ? ' ' : lab.error.message };
+  if (members.length === 0) return { headline: UNKNOWN, detail: 'The lab has no etcd members.' };
+
+  const down = outage(members);
+  if (down !== undefined) return { headline: 'etcd has no leader.', detail: down.text };
+
+  // A member that has not learned of an election yet still has the old term.
+  const [leader, view] =
+    [...reads]
+      .flatMap(([name, read]) =>
+        typeof read === 'object' && read.role === 'leader' ? [[name, read] as const] : [],
+      )
+      .sort(([, a], [, b]) => b.term - a.term)[0] ?? [];
+  if (leader !== undefined) {
+    const detail = `Term ${view?.term}. An entry is committed once a majority of members has stored it.`;
+    return { headline: `${leader} is the leader.`, detail, leader };
+  }
+
+  const unread = [...reads].filter(([, read]) => typeof read !== 'object');
+  if (unread.some(([, read]) => read === undefined)) return LOADING;
+  if (unread.length > 0)
+    return { headline: UNKNOWN, detail: `${unread.map(([name]) => name).join(' and ')} could not be read.` };
+  return {
+    headline: 'etcd has no leader.',
+    detail: 'Writes are blocked until a majority of members elects a leader.',
+  };
+}
+
+/** Polls the members that can be reached. */
+function useRaftReads(members: readonly Member[]): Reads {
+  const [reads, setReads] = useState<Reads>(new Map());
+  const names = members
+    .filter((each) => troubleOf(each) === undefined && each.program === undefined)
+    .map(({ name }) => name);
   useEffect(() => {
-    const names = running.split(' ').filter(Boolean);
-    return poll(async (signal) => {
-      const answers = await Promise.allSettled(
-        names.map((name) => askJson<RaftView>(`/control/v1/members/${name}/log`)),
-      );
-      const found = answers.flatMap((answer, i): [string, RaftView][] =>
-        answer.status === 'fulfilled' && answer.value.id !== undefined
-          ? [[names[i] ?? '', answer.value]]
-          : [],
-      );
-      if (!signal.aborted) setViews(new Map(found));
-      return POLL_MS;
-    });
-  }, [running]);
-  return views;
+    setReads((before) => new Map(names.map((name) => [name, before.get(name)])));
+    const stops = names.map((name) =>
+      poll(async (stopped) => {
+        const signal = AbortSignal.any([stopped, AbortSignal.timeout(ANSWER_MS)]);
+        const read = await askJson<RaftView>(`/control/v1/members/${name}/log`, { signal }).then(
+          (view) => (view.id === undefined ? 'It has not joined the cluster yet.' : view),
+          errorMessage,
+        );
+        if (!stopped.aborted) setReads((before) => new Map(before).set(name, read));
+        return POLL_MS;
+      }),
+    );
+    return () => stops.forEach((stop) => stop());
+  }, [names.join()]);
+  return new Map(names.map((name) => [name, reads.get(name)]));
 }

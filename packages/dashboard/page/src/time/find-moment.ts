@@ -10,6 +10,13 @@ import type { Moment } from '../api/moment.ts';
 import type { LeaseObject } from '../board/types.ts';
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
+/** The permission that finding a moment needs. */
+export const LIST_LEASES = {
+  verb: 'list',
+  group: 'coordination.k8s.io',
+  resource: 'leases',
+  namespace: 'kube-node-lease',
+};
 
 /** Known pairs of time and revision. They never change, so they are cached until the page is reloaded. */
 let marks: readonly Known[] = [];
@@ -22,8 +29,11 @@ interface Leases {
 }
 
 /** Returns etcd's revision at `timeMs`, or the oldest available revision if that one has been compacted. */
-export async function findMoment(timeMs: number): Promise<Moment & { readonly isOldest: boolean }> {
-  const now = await kube<Leases>(LEASES);
+export async function findMoment(
+  timeMs: number,
+  signal: AbortSignal,
+): Promise<Moment & { readonly isOldest: boolean }> {
+  const now = await kube<Leases>(LEASES, { signal });
   // Match revisions to times by the timestamps in the Leases, because the browser's clock may differ from the cluster's.
   learn(Number(now.metadata.resourceVersion), now.items ?? []);
   for (let probes = 0; probes < PROBES_MAX; probes++) {
@@ -34,6 +44,7 @@ export async function findMoment(timeMs: number): Promise<Moment & { readonly is
     try {
       const { items } = await kube<Leases>(
         `${LEASES}?resourceVersion=${guess.probe}&resourceVersionMatch=Exact`,
+        { signal },
       );
       // A revision without any Lease is older than the first node, so its time is unknown. Treat that revision as compacted.
       if (!learn(guess.probe, items ?? [])) floor = Math.max(floor, guess.probe + 1);

@@ -3,18 +3,25 @@ import { useState } from 'preact/hooks';
 import { ApiError, askJson } from '../api/http.ts';
 import type { Moment } from '../api/moment.ts';
 import { Button } from '../shell/button.tsx';
+import { Command, commandLine } from '../shell/command.tsx';
+
+export interface Note {
+  readonly text: string;
+  readonly command?: string;
+}
 
 interface Props {
   /** The moment to go back to. If undefined, the form saves the current state. */
   readonly at: Moment | undefined;
-  /** Called with a message about what was done, or with '' on cancel. */
-  readonly onClose: (note: string) => void;
+  readonly isBusy: boolean;
+  readonly onBusy: (isBusy: boolean) => void;
+  /** Called with a message about what was done, or without one on cancel. */
+  readonly onClose: (note?: Note) => void;
 }
 
 /** The confirmation form for "Save" and "Go back here". */
-export function Saving({ at, onClose }: Props) {
+export function Saving({ at, isBusy, onBusy, onClose }: Props) {
   const [name, setName] = useState(() => `at-${new Date().toTimeString().slice(0, 8).replaceAll(':', '')}`);
-  const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState('');
   /**
    * True once the user has seen a warning: either the name is taken, or the current state cannot be saved for undo. The next submit
@@ -30,23 +37,26 @@ export function Saving({ at, onClose }: Props) {
       `/control/v1/${path}`,
       { method: 'POST' },
     );
-    const howToUndo = undo === undefined ? '' : ` To undo this, run "kubelab reset ${undo}".`;
-    onClose(
-      at === undefined
-        ? `Saved as ${name}. To restore it, including volume data, run "kubelab reset ${name}".`
-        : `Restored the objects to revision ${at.revision}: ${objectCount} differed. Volume data was not restored.${howToUndo}`,
-    );
+    const restored = `Restored the objects to revision ${at?.revision}: ${objectCount} differed. Volume data was not restored.`;
+    if (at === undefined)
+      onClose({
+        text: `Saved as ${name}. To restore it, including volume data, run:`,
+        command: commandLine('kubelab', 'reset', name),
+      });
+    else if (undo === undefined) onClose({ text: restored });
+    else onClose({ text: `${restored} To undo this, run:`, command: commandLine('kubelab', 'reset', undo) });
   };
   const onSubmit = (event: Event) => {
     event.preventDefault();
-    setBusy(true);
+    onBusy(true);
     setProblem('');
-    act().catch((error: unknown) => {
-      if (error instanceof ApiError && ['NoUndo', 'AlreadyExists'].includes(error.status?.reason ?? ''))
-        setWarned(true);
-      setProblem(errorMessage(error));
-      setBusy(false);
-    });
+    act()
+      .catch((error: unknown) => {
+        if (error instanceof ApiError && ['NoUndo', 'AlreadyExists'].includes(error.status?.reason ?? ''))
+          setWarned(true);
+        setProblem(errorMessage(error));
+      })
+      .finally(() => onBusy(false));
   };
   const keep = isWarned ? 'Replace' : 'Create';
   const goBack = isWarned ? 'Go back without undo' : 'Go back';
@@ -59,6 +69,7 @@ export function Saving({ at, onClose }: Props) {
             class="field"
             value={name}
             required
+            readOnly={isBusy}
             onInput={(event) => {
               setName(event.currentTarget.value);
               setWarned(false);
@@ -72,10 +83,17 @@ export function Saving({ at, onClose }: Props) {
           {!isWarned && ' The current state is saved first, so you can undo this.'}
         </p>
       )}
-      <button type="submit" class="button is-main" disabled={isBusy}>
+      {at === undefined && <Command text={commandLine('kubelab', 'save', name)} />}
+      {/* The second click of a double click must not confirm a warning that the first one has brought up. */}
+      <button
+        type="submit"
+        class="button is-main"
+        disabled={isBusy}
+        onClick={(event) => event.detail > 1 && event.preventDefault()}
+      >
         {at === undefined ? keep : goBack}
       </button>
-      <Button disabled={isBusy} onClick={() => onClose('')}>
+      <Button disabled={isBusy} onClick={() => onClose()}>
         Cancel
       </Button>
       {problem !== '' && (

@@ -1,13 +1,16 @@
 import { errorMessage } from '@kubelab/component-base/errors';
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { moment } from '../api/moment.ts';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { type Moment, moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
-import { useObjects } from '../api/use-objects.ts';
+import { useCan } from '../api/use-can.ts';
+import { useObjectsAt } from '../api/use-objects.ts';
+import { useMayControl } from '../board/faults.tsx';
 import { type EventObject, eventTime } from '../objects/events.tsx';
 import { Button } from '../shell/button.tsx';
+import { Command } from '../shell/command.tsx';
 import { Changes } from './changes.tsx';
-import { findMoment } from './find-moment.ts';
-import { Saving } from './saving.tsx';
+import { findMoment, LIST_LEASES } from './find-moment.ts';
+import { type Note, Saving } from './saving.tsx';
 
 const SPANS_MIN = [5, 15, 30, 60] as const;
 const KEY = 'kubelab-history-minutes';
@@ -19,100 +22,126 @@ const MARKED =
 /** A timeline of the last few minutes. Dragging its handle back shows the cluster's earlier state, read from past etcd revisions. */
 export function TimeBar() {
   const at = useStore(moment);
-  const [minutes, setMinutes] = useState(() => Number(localStorage.getItem(KEY)) || 30);
-  const [nowMs, setNow] = useState(Date.now());
-  const [wantedMs, setWanted] = useState<number | undefined>();
-  const [note, setNote] = useState('');
+  const mayLookBack = useCan(LIST_LEASES) === true;
+  const mayControl = useMayControl();
+  const [minutes, setMinutes] = useState<number>(
+    () => SPANS_MIN.find((each) => String(each) === localStorage.getItem(KEY)) ?? 30,
+  );
+  const [endMs, setEnd] = useState(Date.now());
+  /** The handle's position. `found` is set once its revision is known. */
+  const [choice, setChoice] = useState<{ readonly timeMs: number; readonly found?: Moment }>();
+  const [note, setNote] = useState<Note>();
   const [isComparing, setComparing] = useState(false);
   const [isAsking, setAsking] = useState(false);
-  const pending = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
+  const [isBusy, setBusy] = useState(false);
+
+  const wantedMs = choice?.found === undefined ? choice?.timeMs : undefined;
   const isPast = at !== undefined || wantedMs !== undefined;
   useEffect(() => {
     // The timeline is frozen while the past is shown.
     if (isPast) return undefined;
-    const timer = setInterval(() => setNow(Date.now()), 5000);
+    const timer = setInterval(() => setEnd(Date.now()), 5000);
     return () => clearInterval(timer);
   }, [isPast]);
 
-  const spanMs = minutes * 60_000;
-  const startMs = nowMs - spanMs;
-  const shownMs = wantedMs ?? at?.timeMs ?? nowMs;
+  // A layout effect is cancelled before any response can arrive, so a late one never replaces a newer choice.
+  useLayoutEffect(() => {
+    if (wantedMs === undefined) return undefined;
+    const stop = new AbortController();
+    const lookUp = async () => {
+      const { isOldest, ...found } = await findMoment(wantedMs, stop.signal);
+      if (stop.signal.aborted) return;
+      moment.set(found);
+      setChoice({ timeMs: isOldest ? found.timeMs : wantedMs, found });
+      if (isOldest) setNote({ text: 'etcd has no older history.' });
+    };
+    const fail = (error: unknown) => {
+      if (stop.signal.aborted) return;
+      setChoice(undefined);
+      setNote({ text: `That moment cannot be shown: ${errorMessage(error)}` });
+    };
+    const timer = setTimeout(() => void lookUp().catch(fail), SETTLE_MS);
+    return () => {
+      stop.abort();
+      clearTimeout(timer);
+    };
+  }, [wantedMs]);
 
-  const goTo = (timeMs: number) => {
-    clearTimeout(pending.current);
-    setNote('');
+  const spanMs = minutes * 60_000;
+  const handleMs = wantedMs ?? (choice?.found === at ? choice?.timeMs : undefined) ?? at?.timeMs ?? endMs;
+  const shown = isPast ? clock(wantedMs ?? at?.timeMs ?? endMs) : 'now';
+  const isFound = at !== undefined && wantedMs === undefined;
+
+  const goBack = (agoMs: number) => {
+    const nowMs = isPast && agoMs > 0 ? endMs : Date.now();
+    setEnd(nowMs);
+    setNote(undefined);
     setAsking(false);
-    if (timeMs >= nowMs - 1000) {
-      live();
-      return;
-    }
-    setWanted(timeMs);
-    pending.current = setTimeout(() => {
-      findMoment(timeMs).then(
-        ({ isOldest, ...found }) => {
-          moment.set(found);
-          setWanted(undefined);
-          if (isOldest) setNote('etcd has no older history.');
-        },
-        (error: unknown) => {
-          setNote(errorMessage(error));
-          setWanted(undefined);
-        },
-      );
-    }, SETTLE_MS);
-  };
-  const live = () => {
-    clearTimeout(pending.current);
-    setWanted(undefined);
-    setNow(Date.now());
-    setNote('');
+    setChoice(agoMs > 0 ? { timeMs: nowMs - agoMs } : undefined);
+    if (agoMs > 0) return;
     setComparing(false);
-    setAsking(false);
     moment.set(undefined);
   };
-  const answered = (done: string) => {
-    if (done !== '') live();
+  const answered = (done?: Note) => {
+    if (done !== undefined) goBack(0);
     setAsking(false);
     setNote(done);
   };
+  if (!mayLookBack) return null;
   return (
     <footer class={`time${isPast ? ' is-past' : ''}`} aria-label="Time">
-      {isComparing && at !== undefined && <Changes at={at} onClose={() => setComparing(false)} />}
-      {isAsking && <Saving at={at} onClose={answered} />}
-      {note !== '' && <p class="time-note">{note}</p>}
+      {isComparing && isFound && <Changes at={at} onClose={() => setComparing(false)} />}
+      {isAsking && <Saving at={at} isBusy={isBusy} onBusy={setBusy} onClose={answered} />}
+      {note !== undefined && (
+        <div class="time-note" role="status">
+          <p>{note.text}</p>
+          {note.command !== undefined && <Command text={note.command} />}
+          <Button class="is-quiet" onClick={() => setNote(undefined)} aria-label="Close the note">
+            ✕
+          </Button>
+        </div>
+      )}
+      {/* Every control keeps its width, so that the track does not change during a drag. */}
       <div class="time-row">
-        <Button class={`time-live${isPast ? '' : ' is-on'}`} onClick={live} aria-pressed={!isPast}>
+        <Button
+          class={`time-live${isPast ? '' : ' is-on'}`}
+          disabled={isBusy}
+          onClick={() => goBack(0)}
+          aria-pressed={!isPast}
+        >
           <span class="lamp tone-ready" /> Live
         </Button>
         <div class="time-track">
-          <Marks startMs={startMs} spanMs={spanMs} />
+          <Marks startMs={endMs - spanMs} spanMs={spanMs} />
           <input
             type="range"
             aria-label="Point in time"
-            aria-valuetext={isPast ? clock(shownMs) : 'now'}
+            aria-valuetext={shown}
+            disabled={isBusy}
             min={0}
             max={spanMs}
             step={1000}
-            value={Math.max(0, shownMs - startMs)}
-            onInput={(event) => goTo(startMs + Number(event.currentTarget.value))}
+            value={Math.max(0, spanMs - (endMs - handleMs))}
+            onInput={(event) => goBack(spanMs - Number(event.currentTarget.value))}
           />
         </div>
         <output class="time-shown">
-          {isPast ? clock(shownMs) : 'now'}
-          {at !== undefined && <small> revision {at.revision}</small>}
+          {shown}
+          {isFound ? <small> revision {at.revision}</small> : isPast && <span> searching …</span>}
         </output>
-        {at !== undefined && (
-          <Button aria-expanded={isComparing} onClick={() => setComparing(!isComparing)}>
-            Show changes since
+        <Button aria-expanded={isComparing} disabled={!isFound} onClick={() => setComparing(!isComparing)}>
+          Show changes since
+        </Button>
+        {mayControl && (
+          <Button
+            class="time-save"
+            aria-expanded={isAsking}
+            disabled={wantedMs !== undefined || isBusy}
+            onClick={() => setAsking(!isAsking)}
+          >
+            {isPast ? 'Go back here' : 'Save'}
           </Button>
         )}
-        <Button
-          aria-expanded={isAsking}
-          disabled={wantedMs !== undefined}
-          onClick={() => setAsking(!isAsking)}
-        >
-          {isPast ? 'Go back here' : 'Save'}
-        </Button>
         <select
           class="field"
           aria-label="Time range"
@@ -150,14 +179,16 @@ export function Marks({
   spanMs: number;
   recorded?: readonly EventObject[];
 }) {
-  const { items } = useObjects<EventObject>(recorded === undefined ? '/api/v1/events' : undefined);
-  const seen = useRef<readonly EventObject[]>([]);
-  // The event markers on the time bar always come from the live cluster, even while the dashboard shows an earlier point in time.
-  if (moment.value === undefined) seen.current = items;
+  // The marks always come from the live cluster, even while the dashboard shows an earlier point in time.
+  const { items } = useObjectsAt<EventObject>(
+    recorded === undefined ? '/api/v1/events' : undefined,
+    undefined,
+  );
   const marks = new Map<number, boolean>();
-  for (const event of recorded ?? seen.current.slice(-MARKS_MAX * 4)) {
+  for (const event of recorded ?? items) {
+    if (!MARKED.test(event.reason ?? '')) continue;
     const share = (Date.parse(eventTime(event)) - startMs) / spanMs;
-    if (!MARKED.test(event.reason ?? '') || !(share >= 0 && share <= 1)) continue;
+    if (!(share >= 0 && share <= 1)) continue;
     const place = Math.round(share * MARKS_MAX);
     marks.set(place, marks.get(place) === true || event.type === 'Warning');
   }

@@ -1,13 +1,18 @@
 /** Runs the dashboard's stopwatch over a recording. */
 import type { Lease } from '@kubelab/api';
 import { FAULTS } from '../members.ts';
-import { advance, type ClusterState, heartbeatOf, startStopwatch, type Stopwatch } from '../stopwatch.ts';
+import {
+  advance,
+  type ClusterState,
+  GIVE_UP_MS,
+  heartbeatOf,
+  startStopwatch,
+  type Stopwatch,
+} from '../stopwatch.ts';
 import type { RecordedFault } from './format.ts';
 import type { Replay } from './replay.ts';
 
 const STEP_MS = 100;
-/** This must be longer than six minutes, which is how long pods stay on a dead node with Kubernetes' default timings. */
-const GIVE_UP_MS = 10 * 60_000;
 
 /**
  * Returns the last fault up to `timeMs` that affected a single node. Faults of other components are ignored, because the recorded objects

@@ -1,23 +1,18 @@
-/**
- * The table printer for pods. The Status column shows the phase, or a more specific reason: a failed init container, a waiting or
- * terminated container, or `Terminating`.
- */
-import type { ContainerStateTerminated, ContainerStatus, Pod } from '../../../generated/types.ts';
+/** The table printer for pods. */
+import type { Pod } from '../../../generated/types.ts';
 import { isConditionTrue } from '../../../helpers/conditions.ts';
-import { isPodReady, isPodTerminal, isSidecar } from '../../../helpers/pods.ts';
-import { humanDuration, timestampMs } from '../../shared/age.ts';
+import { type PodSummary, summarizePod } from '../../../helpers/pod-status.ts';
+import { humanDuration } from '../../shared/age.ts';
 import { type Cell, NONE, type RowCondition, type TablePrinter, withNameAndAge } from '../../shared/table.ts';
-
-const NODE_UNREACHABLE = 'NodeLost';
 
 export const podPrinter: TablePrinter<Pod> = {
   ...withNameAndAge<Pod>(
     ['Name', 'Ready', 'Status', 'Restarts', 'Age', '|IP', '|Node', '|Nominated Node', '|Readiness Gates'],
     (pod, nowMs) => {
-      const summary = summarize(pod);
+      const summary = summarizePod(pod);
       return [
         `${summary.readyCount}/${summary.containerCount}`,
-        statusOf(pod, summary.reason),
+        summary.reason,
         restartsText(summary, nowMs),
         pod.status?.podIPs?.[0]?.ip || pod.status?.podIP || NONE,
         pod.spec.nodeName || NONE,
@@ -29,112 +24,7 @@ export const podPrinter: TablePrinter<Pod> = {
   conditions: completion,
 };
 
-interface Summary {
-  reason: string;
-  containerCount: number;
-  readyCount: number;
-  restartCount: number;
-  /** The time of the most recent termination of any restarted container, in ms. */
-  lastRestartMs: number | undefined;
-}
-
-/**
- * Returns the Status column. This is normally `reason`, which is derived from the container states. A pod that is being deleted may show
- * `Terminating` or `Unknown` instead.
- */
-function statusOf(pod: Pod, reason: string): string {
-  if (pod.metadata.deletionTimestamp === undefined) return reason;
-  if (pod.status?.reason === NODE_UNREACHABLE) return 'Unknown';
-  return isPodTerminal(pod) ? reason : 'Terminating';
-}
-
-function summarize(pod: Pod): Summary {
-  const { status } = pod;
-  const sidecars = new Set((pod.spec.initContainers ?? []).filter(isSidecar).map(({ name }) => name));
-  const initial: Summary = {
-    reason: firstReason(pod),
-    containerCount: (pod.spec.containers ?? []).length + sidecars.size,
-    readyCount: 0,
-    restartCount: 0,
-    lastRestartMs: undefined,
-  };
-  const started = summarizeInit(pod, sidecars, initial);
-  const isInitialized = isConditionTrue(status?.conditions, 'Initialized');
-  return started.isInitializing && !isInitialized
-    ? started.summary
-    : summarizeRunning(pod, sidecars, started.summary);
-}
-
-function firstReason({ status }: Pod): string {
-  const isGated = status?.conditions?.some(
-    (c) => c.type === 'PodScheduled' && c.reason === 'SchedulingGated',
-  );
-  if (isGated) return 'SchedulingGated';
-  return status?.reason || status?.phase || '';
-}
-
-/** Adds the init containers to the summary. They run sequentially, so the first incomplete init container determines the pod's status. */
-function summarizeInit(pod: Pod, sidecars: ReadonlySet<string>, summary: Summary) {
-  for (const [index, container] of (pod.status?.initContainerStatuses ?? []).entries()) {
-    countRestarts(summary, container);
-    const terminated = container.state?.terminated;
-    if (terminated !== undefined && terminated.exitCode === 0) continue;
-    if (sidecars.has(container.name) && container.started === true) {
-      if (container.ready) summary.readyCount += 1;
-      continue;
-    }
-    const waiting = container.state?.waiting?.reason;
-    if (terminated !== undefined) summary.reason = `Init:${endReason(terminated)}`;
-    else if (waiting && waiting !== 'PodInitializing') summary.reason = `Init:${waiting}`;
-    else summary.reason = `Init:${index}/${(pod.spec.initContainers ?? []).length}`;
-    return { summary, isInitializing: true };
-  }
-  return { summary, isInitializing: false };
-}
-
-/** Summarizes a pod that has finished initializing. From then on, only restarts of sidecars and regular containers are counted. */
-function summarizeRunning(pod: Pod, sidecars: ReadonlySet<string>, summary: Summary): Summary {
-  const { status } = pod;
-  summary.restartCount = 0;
-  summary.lastRestartMs = undefined;
-  for (const container of status?.initContainerStatuses ?? []) {
-    if (sidecars.has(container.name)) countRestarts(summary, container);
-  }
-  let isAnyRunning = false;
-  let failure = '';
-  for (const container of (status?.containerStatuses ?? []).toReversed()) {
-    countRestarts(summary, container);
-    const { state } = container;
-    if (state?.waiting?.reason) summary.reason = state.waiting.reason;
-    else if (state?.terminated !== undefined) {
-      summary.reason = endReason(state.terminated);
-      if (state.terminated.exitCode !== 0) failure = summary.reason;
-    } else if (container.ready && state?.running !== undefined) {
-      isAnyRunning = true;
-      summary.readyCount += 1;
-    }
-  }
-  // Do not show the pod as Completed if another of its containers is still running or has failed.
-  if (summary.reason === 'Completed') {
-    if (isAnyRunning && isPodReady(pod)) summary.reason = 'Running';
-    else if (failure !== '') summary.reason = failure;
-    else if (isAnyRunning) summary.reason = 'NotReady';
-  }
-  return summary;
-}
-
-function countRestarts(summary: Summary, container: ContainerStatus): void {
-  summary.restartCount += container.restartCount ?? 0;
-  const endedMs = timestampMs(container.lastState?.terminated?.finishedAt);
-  if (endedMs !== undefined) summary.lastRestartMs = Math.max(summary.lastRestartMs ?? 0, endedMs);
-}
-
-function endReason(terminated: ContainerStateTerminated): string {
-  if (terminated.reason) return terminated.reason;
-  return terminated.signal ? `Signal:${terminated.signal}` : `ExitCode:${terminated.exitCode}`;
-}
-
-function restartsText({ restartCount, lastRestartMs }: Summary, nowMs: number): Cell {
+function restartsText({ restartCount, lastRestartMs }: PodSummary, nowMs: number): Cell {
   if (restartCount === 0 || lastRestartMs === undefined) return String(restartCount);
   return `${restartCount} (${humanDuration(nowMs - lastRestartMs)} ago)`;
 }
