@@ -3,7 +3,7 @@ import { answerFrom, decodeRecording, refusal, Replay } from '@kubelab/inspect/r
 import type { Source } from './source.ts';
 
 /** Creates a source that reads the recording embedded in the HTML file. `packed` is the recording, gzipped and base64-encoded. */
-export async function fileSource(packed: string): Promise<Source> {
+export async function fileSource(packed: string): Promise<Required<Source>> {
   const binary = atob(packed);
   const bytes = new Uint8Array(binary.length).map((_, index) => binary.charCodeAt(index));
   const text = await new Response(

@@ -38,11 +38,7 @@ export async function askText(path: string, ask: Ask = {}): Promise<string> {
     throw ask.signal?.aborted === true ? error : ApiError.noResponse();
   });
   if (code < 300) return text;
-  // The server writes errors in the format that was requested.
-  const status = statusOf(
-    text,
-    ask.accept === 'application/yaml' ? (await import('yaml')).parse : JSON.parse,
-  );
+  const status = statusOf(text);
   if (code === NO_KEY) {
     // A 401 without a `reason` comes from the dashboard and means that the access key is missing. A 401 from the API server has a `reason`,
     // and concerns the user's token.
@@ -75,8 +71,8 @@ export function mergePatch(path: string, body: unknown): Promise<unknown> {
   return kube(path, { method: 'PATCH', type: 'application/merge-patch+json', body });
 }
 
-function statusOf(text: string, parse: (text: string) => unknown): Status | undefined {
-  const status = attempt(() => parse(text) as Status | null);
+function statusOf(text: string): Status | undefined {
+  const status = attempt(() => JSON.parse(text) as Status | null);
   return typeof status?.message === 'string' ? status : undefined;
 }
 

@@ -98,7 +98,14 @@ async function askOnce(path: string, { method = 'GET', body, type, accept, signa
 
   const renewed = response.headers.get(SESSION_NAME);
   if (renewed !== null) localStorage.setItem(SESSION_NAME, renewed);
-  return { code: response.status, text: await response.text() };
+
+  // The API server writes errors in the format that was requested, but callers expect JSON.
+  const text = await response.text();
+  const isYamlError = !response.ok && response.headers.get('content-type')?.includes('yaml') === true;
+  return {
+    code: response.status,
+    text: isYamlError ? JSON.stringify((await import('yaml')).parse(text)) : text,
+  };
 }
 
 /** A running lab, reached through the dashboard's server. */

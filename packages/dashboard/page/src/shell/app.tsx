@@ -1,24 +1,18 @@
 import { harmless } from '@kubelab/component-base/errors';
 import { commandFor, type CommandTarget } from '@kubelab/ui-common/commands';
+import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Session } from '../../../src/core/session.ts';
 import { ApiError, asApiError, askJson, onSessionExpired } from '../api/http.ts';
 import { followLab } from '../api/lab.ts';
 import { session } from '../api/session.ts';
-import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { BoardPage } from '../board/board-page.tsx';
-import { Lessons } from '../lesson/lessons.tsx';
 import { ObjectsPage } from '../objects/objects-page.tsx';
-import { Contents, RECORDING_TABS, RecordingPage } from '../recording/recording-page.tsx';
-import { RecordedTimeBar } from '../recording/recorded-time-bar.tsx';
 import { StorePage } from '../store-page/store-page.tsx';
-import { TimeBar } from '../time/time-bar.tsx';
 import { Boundary } from './boundary.tsx';
 import { Button } from './button.tsx';
 import { Confirmation } from './dialog.tsx';
-import { Identity } from './identity.tsx';
-import { LabNotice } from './lab-notice.tsx';
 import { Notices } from './notices.tsx';
 import { link, route } from './route.ts';
 import { toggleTheme } from './theme.ts';
@@ -34,7 +28,18 @@ const TABS = [
 let isFollowing = false;
 const RETRY_MS = 1500;
 
-export function App() {
+/** What differs between a live lab and a recording. Each entry point passes its own, so neither contains the other's. */
+interface Parts {
+  readonly tabs?: readonly (readonly [id: string, title: string])[];
+  /** The view for routes that are not shared. Defaults to the board. */
+  readonly otherView?: ComponentChildren;
+  readonly corner: ComponentChildren;
+  readonly side?: ComponentChildren;
+  readonly notice?: ComponentChildren;
+  readonly timeBar: ComponentChildren;
+}
+
+export function App(parts: Parts) {
   const [isSignedIn, setSignedIn] = useState(false);
   const [problem, setProblem] = useState<ApiError | undefined>();
   useEffect(() => {
@@ -57,13 +62,11 @@ export function App() {
     void enter();
   }, []);
   if (problem !== undefined) return <Gate problem={problem} />;
-  return isSignedIn ? <Shell /> : null;
+  return isSignedIn ? <Shell {...parts} /> : null;
 }
 
-function Shell() {
-  const { parts } = useStore(route);
-  const here = parts[0] ?? 'board';
-  const { replay } = source;
+function Shell({ tabs = [], otherView, corner, side, notice, timeBar }: Parts) {
+  const here = useStore(route).parts[0] ?? 'board';
   return (
     <div class="shell">
       <header class="top">
@@ -74,7 +77,7 @@ function Shell() {
           </span>
         </a>
         <nav class="tabs" aria-label="Main navigation">
-          {[...TABS, ...(replay === undefined ? [] : RECORDING_TABS)].map(([id, title]) => (
+          {[...TABS, ...tabs].map(([id, title]) => (
             <a key={id} href={link([id])} aria-current={here === id ? 'page' : undefined}>
               {title}
             </a>
@@ -84,27 +87,25 @@ function Shell() {
           <Button class="is-quiet" onClick={toggleTheme} aria-label="Switch between dark and light theme">
             ◐
           </Button>
-          {replay === undefined ? <Identity /> : <Contents replay={replay} />}
+          {corner}
         </div>
       </header>
-      <Boundary>{!session.value.hasToken && <Lessons />}</Boundary>
+      <Boundary>{!session.value.hasToken && side}</Boundary>
       <main class="main">
-        <LabNotice />
+        {notice}
         <Boundary key={here}>
           {here === 'objects' ? (
             <ObjectsPage />
           ) : here === 'store' ? (
             <StorePage />
-          ) : replay !== undefined && here !== 'board' ? (
-            <RecordingPage replay={replay} />
+          ) : otherView !== undefined && here !== 'board' ? (
+            otherView
           ) : (
             <BoardPage />
           )}
         </Boundary>
       </main>
-      <Boundary>
-        {here !== 'store' && (replay === undefined ? <TimeBar /> : <RecordedTimeBar replay={replay} />)}
-      </Boundary>
+      <Boundary>{here !== 'store' && timeBar}</Boundary>
       <Notices />
       <Confirmation />
     </div>
