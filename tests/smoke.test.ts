@@ -7,6 +7,7 @@ import type { Browser, Page } from 'playwright-core';
 import { probeNetns } from '../packages/lab/src/drivers/netns/probe.ts';
 import { AgingLab, HOUR, NO_FAKETIME } from './support/aging-lab.ts';
 import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
+import { editorText, editText } from './support/editor.ts';
 import { checkGarbageCollection } from './support/garbage-collection.ts';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
@@ -144,16 +145,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await allNodesBack();
   });
 
-  /**
-   * Reads and writes the editor's text in one step, because the dashboard keeps reloading unedited text and could replace it between two
-   * steps.
-   */
-  const editReplicas = (count: number) =>
-    page.getByLabel('YAML').evaluate((area: { value: string; dispatchEvent(event: Event): void }, to) => {
-      area.value = area.value.replace(/^ {2}replicas: .*/m, `  replicas: ${to}`);
-      area.dispatchEvent(new Event('input', { bubbles: true }));
-      return area.value;
-    }, count);
+  const editReplicas = (count: number) => editText(page, /^ {2}replicas: .*/m, `  replicas: ${count}`);
 
   test("an invalid value in a Deployment is rejected, and the server's message points to its line", async () => {
     await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
@@ -175,55 +167,10 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     });
   });
 
-  /** Runs `act`, and holds back the editor's responses until the next keystroke. Returns when a response that contains `text` is held. */
-  async function holdResponses(text: string, act: () => Promise<unknown>): Promise<void> {
-    await page.evaluate(`{
-      const original = fetch;
-      const typed = new Promise((resolve) => addEventListener('input', resolve, { once: true }));
-      void typed.then(() => (window.fetch = original));
-      window.held = '';
-      window.fetch = async (url, init) => {
-        const response = await original(url, init);
-        if (init?.headers?.accept !== 'application/yaml') return response;
-        const body = await response.text();
-        window.held += body;
-        await typed;
-        return { status: response.status, headers: response.headers, text: async () => body };
-      };
-    }`);
-    await act();
-    await soon('a response is held', async () => (await page.evaluate<string>('window.held')).includes(text));
-  }
-
-  test("the dashboard's YAML editor keeps text that is typed while it reloads or saves the object", async (t) => {
-    await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
-    const area = page.getByLabel('YAML');
-    const discard = page.getByRole('button', { name: 'Discard changes' });
-    t.after(async () => (await discard.isVisible()) && discard.click());
-    await area.waitFor();
-    await holdResponses('reload: held', () =>
-      lab.kubectlOk(['annotate', 'deployment', 'web', 'reload=held']),
-    );
-    await editReplicas(7);
-    assert.match(await area.inputValue(), /^ {2}replicas: 7$/m);
-
-    await discard.click();
-    await soon('the object is reloaded', async () => (await area.inputValue()).includes('reload: held'));
-    await editReplicas(6);
-    await holdResponses('kind: ', () => page.click('text=Save'));
-    await editReplicas(5);
-    await page.waitForSelector('text=Saved.');
-    assert.ok(await discard.isVisible(), 'the later edit is still unsaved');
-    await page.click('text=Save');
-    await discard.waitFor({ state: 'hidden' });
-    assert.equal(await lab.kubectlOk(['get', 'deployment', 'web', '-o', 'jsonpath={.spec.replicas}']), '5');
-  });
-
   test("the dashboard's YAML editor merges concurrent changes, and asks which value to keep on a conflict", async () => {
     await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
-    const area = page.getByLabel('YAML');
     await soon('the editor shows the current object', async () =>
-      (await area.inputValue()).includes('  replicas: 5'),
+      (await editorText(page)).includes('  replicas: 5'),
     );
     await editReplicas(6);
     await lab.kubectlOk(['annotate', 'deployment', 'web', 'team=night']);

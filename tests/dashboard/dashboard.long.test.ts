@@ -7,6 +7,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import type { Browser, Page } from 'playwright-core';
 import { findBrowser, launchBrowser, openPage } from '../support/browser.ts';
 import { crowd } from '../support/crowd.ts';
+import { editorText } from '../support/editor.ts';
 import { TestLab } from '../support/lab.ts';
 import type { Node, Pod } from '../support/objects.ts';
 
@@ -69,7 +70,7 @@ suite('the dashboard', {
       else await route.continue();
     });
     await page.evaluate(`location.hash = '#/objects/apps/v1/deployments/default/web?tab=yaml'`);
-    assert.match(await page.getByLabel('YAML').inputValue(), /replicas: 4/);
+    assert.match(await editorText(page), /replicas: 4/);
     assert.equal(await page.locator('.objects .notice').count(), 0);
     assert.equal(seen.size, 3, 'discovery, the object and its YAML');
   });
@@ -115,11 +116,8 @@ suite('the dashboard', {
       const { items } = await lab.json<{ items: unknown[] }>(['get', 'replicasets']);
       return items.length === 3;
     });
-    // Wait for the dashboard to reload the Deployment and see the new revision.
-    await delay(3000);
     await page.click('text=Roll back');
-    await page.click('text=Roll back to');
-    await page.locator('.menu-list button').first().click();
+    await page.click('text=Roll back to revision 2');
     await soon('the image is rolled back', async () => {
       const { spec } = await web();
       return spec.template.spec.containers[0]?.image === 'web:1';
@@ -183,8 +181,8 @@ suite('the dashboard', {
     await go('#/board');
     await see('text=/cannot list resource "nodes"/');
     await go('#/objects/apps/v1/deployments/default/web');
-    await page.getByLabel('Scale up').click();
-    await see('text=/cannot patch resource "deployments\\/scale"/');
+    await see('[aria-label=Replicas]');
+    assert.equal(await page.getByLabel('Scale up').count(), 0);
     page.once('dialog', (dialog) => void dialog.accept('expired'));
     await page.getByLabel('Current user').click();
     await page.click('text=Use a token');

@@ -61,6 +61,8 @@ export class TestLab {
   kubectlPath = 'kubectl';
   /** Set this if the tests leave a fault that the status of pods and Services does not show, such as a wrong Ingress. */
   leavesFaults = false;
+  /** The checkout whose `kubelab` runs the commands. */
+  checkout = ROOT;
 
   constructor(purpose: string, name = ownName(purpose)) {
     this.name = name;
@@ -87,7 +89,7 @@ export class TestLab {
       separator < 0
         ? [...words, '--name', this.name]
         : [...words.slice(0, separator), '--name', this.name, ...words.slice(separator)];
-    return execute(join(ROOT, 'kubelab'), own, {
+    return execute(join(this.checkout, 'kubelab'), own, {
       ...options,
       env: { KUBELAB_HOME: this.home, ...options.env },
     });
@@ -95,7 +97,7 @@ export class TestLab {
 
   /** Runs `kubelab <words>` without adding this lab's `--name` flag. */
   bare(words: readonly string[]): Promise<Outcome> {
-    return execute(join(ROOT, 'kubelab'), words, { env: { KUBELAB_HOME: this.home } });
+    return execute(join(this.checkout, 'kubelab'), words, { env: { KUBELAB_HOME: this.home } });
   }
 
   /** Like `kubelab`, but throws on failure. Returns the standard output. */

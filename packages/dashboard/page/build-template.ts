@@ -22,10 +22,10 @@ const PACKAGES = [
 ];
 
 /**
- * Modules that are left out of recordings. Terminals, charts, lessons and scans need a running lab,
+ * Modules that are left out of recordings. Terminals, charts, editors, lessons and scans need a running lab,
  * and their libraries are larger than everything else combined.
  */
-const ONLY_LIVE = /^(@xterm\/|uplot|\.\/lesson-pane|\.\/live-questions)/;
+const ONLY_LIVE = /^(@xterm\/|uplot|\.\/lesson-pane|\.\/live-questions|\.\/editor\/editors)/;
 
 /**
  * Builds the UI as one HTML file with a placeholder for the recording. The script, styles and fonts are inlined. If `libraries` is

@@ -25,6 +25,7 @@ await build({
     outDir: fresh,
     emptyOutDir: true,
     assetsInlineLimit: 0,
+    license: { fileName: 'licenses.md' },
     modulePreload: { polyfill: false },
     chunkSizeWarningLimit: 900,
   },

@@ -58,6 +58,26 @@ suite('merging an edit with concurrent writes', () => {
     assert.deepEqual(mergeEdit({ base: BASE, mine: same, theirs: same })?.conflicts, []);
   });
 
+  test('the fields that the server sets never conflict, and neither does a status subresource', () => {
+    const version = (number: number) =>
+      edited('"10"', `"${number}"`, edited('Replicas: 2', `Replicas: ${number}`));
+    const edit = { base: version(11), mine: edited('web:1', 'web:2'), theirs: version(12) };
+
+    const merged = mergeEdit(edit);
+    assert.deepEqual(merged?.conflicts, []);
+    assert.deepEqual(parse(merged.text), parse(edited('web:1', 'web:2', edit.theirs)));
+    assert.deepEqual(mergeEdit({ ...edit, ownsStatus: true })?.conflicts, [
+      { field: 'status.readyReplicas', mine: 2, theirs: 12 },
+    ]);
+  });
+
+  test('a text without a resourceVersion gets the current one, and large integers keep their digits', () => {
+    const mine = edited('  resourceVersion: "10"\n', '', edited('replicas: 6', 'replicas: 9007199254740993'));
+    const { text = '' } = mergeEdit({ base: BASE, mine, theirs: BASE }) ?? {};
+    assert.match(text, /resourceVersion: "10"/);
+    assert.match(text, /replicas: 9007199254740993/);
+  });
+
   test('list items are matched by name', () => {
     const added = '      - name: log\n        image: log:1\n';
     const theirs = edited('status:', `${added}status:`, edited('web:1', 'web:2'));
@@ -100,7 +120,8 @@ suite('merging an edit with concurrent writes', () => {
     });
   });
 
-  test('mergeEdit returns undefined for invalid YAML, so that the server reports the error', () => {
-    assert.equal(mergeEdit({ base: BASE, mine: 'a: [', theirs: BASE }), undefined);
+  test('mergeEdit returns undefined unless the text is one valid map', () => {
+    for (const mine of ['a: [', '', 'text', `${BASE}---\n${BASE}`])
+      assert.equal(mergeEdit({ base: BASE, mine, theirs: BASE }), undefined, mine);
   });
 });

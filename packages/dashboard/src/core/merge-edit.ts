@@ -1,5 +1,6 @@
 import { deltaOf, type Fields, isFields } from '@kubelab/inspect/recording';
-import { type Document, isMap, isSeq, parseDocument, type Tags } from 'yaml';
+import { type Document, isMap, isSeq } from 'yaml';
+import { readDocuments } from './yaml-text.ts';
 
 /**
  * Merges the user's edits with concurrent changes by controllers, using a three-way merge as `git` does. It does no I/O. A field conflicts
@@ -24,27 +25,43 @@ export interface Edit {
   readonly mine: string;
   readonly theirs: string;
   readonly prefer?: 'mine' | 'theirs';
+  /** True for a kind without a status subresource, whose `status` is written like any other field. */
+  readonly ownsStatus?: boolean;
 }
 
-/** Returns undefined if one of the texts is invalid YAML; the server's error message will then say what is wrong. */
-export function mergeEdit({ base, mine, theirs, prefer = 'mine' }: Edit): Merged | undefined {
-  const [document, before, after] = [read(mine), read(base), read(theirs)];
-  if ([document, before, after].some(({ errors }) => errors.length > 0)) return undefined;
+/** The server sets these fields, so an edit of them has no effect and cannot conflict. */
+export const SERVER_METADATA = [
+  'uid',
+  'resourceVersion',
+  'generation',
+  'creationTimestamp',
+  'deletionTimestamp',
+  'deletionGracePeriodSeconds',
+  'managedFields',
+];
+
+/** Returns undefined unless each text is one valid YAML map. */
+export function mergeEdit({ base, mine, theirs, prefer = 'mine', ownsStatus }: Edit): Merged | undefined {
+  const [document, before, after] = [mine, base, theirs].map(onlyMapOf);
+  if (document === undefined || before === undefined || after === undefined) return undefined;
+
+  // Give all three versions the server's current value of each field that the user cannot change.
+  const fixed = [...SERVER_METADATA.map((name) => ['metadata', name]), ...(ownsStatus ? [] : [['status']])];
+  for (const path of fixed)
+    for (const each of [document, before]) {
+      if (!isMap(each.getIn(path.slice(0, -1)))) continue;
+      if (after.hasIn(path)) each.setIn(path, after.getIn(path, true));
+      else each.deleteIn(path);
+    }
+
   const merge = new Merge(document, prefer);
   merge.value([], '', before.toJS(), document.toJS(), after.toJS());
   return { text: document.toString({ lineWidth: 0 }), conflicts: merge.conflicts };
 }
 
-/** Parses like the server: YAML 1.1, but dates stay text and `10:30` is not a number. */
-function read(text: string): Document {
-  return parseDocument(text, { version: '1.1', customTags: withoutTimes, logLevel: 'silent' });
-}
-
-function withoutTimes(tags: Tags): Tags {
-  const isTime = (tag: Tags[number]) =>
-    typeof tag !== 'string' &&
-    (tag.tag === 'tag:yaml.org,2002:timestamp' || ('format' in tag && tag.format === 'TIME'));
-  return tags.filter((tag) => !isTime(tag));
+function onlyMapOf(text: string): Document | undefined {
+  const [first, ...others] = readDocuments(text).filter((document) => document.toJS() !== null);
+  return others.length === 0 && first?.errors.length === 0 && isMap(first.contents) ? first : undefined;
 }
 
 type Path = readonly (string | number)[];

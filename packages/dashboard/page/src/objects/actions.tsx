@@ -1,130 +1,113 @@
-import type { PodTemplateSpec } from '@kubelab/api';
+/** The buttons of an object's page. Every write names the object's UID, so it cannot hit a newer object of that name. */
+import { fieldOf } from '@kubelab/inspect/recording';
 import { useState } from 'preact/hooks';
-import { kube, mergePatch } from '../api/http.ts';
+import { ApiError, kube, mergePatch } from '../api/http.ts';
+import { useCan } from '../api/use-can.ts';
 import { Button } from '../shell/button.tsx';
-import { notifyOnError, notify } from '../shell/notices.tsx';
-import { Menu } from '../shell/menu.tsx';
-import { link } from '../shell/route.ts';
-import { type AnyObject, type Kind, kindParts, objectPath } from './kinds.ts';
-
-interface Props {
-  readonly kind: Kind;
-  readonly object: AnyObject;
-  readonly onDone: () => void;
-}
+import { Command } from '../shell/command.tsx';
+import { confirmAction } from '../shell/dialog.tsx';
+import { notifyDone, notifyOnError } from '../shell/notices.tsx';
+import { link, route } from '../shell/route.ts';
+import { type AnyObject, idOf, kindParts, objectParts } from './kinds.ts';
+import { RollBack } from './roll-back.tsx';
+import { Scale } from './scale.tsx';
+import { type ActionProps, actionOn, kubectl, pathOfTarget, titleOf } from './target.ts';
 
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
-const REVISION = 'deployment.kubernetes.io/revision';
-const RESTARTABLE = new Set(['deployments', 'statefulsets', 'daemonsets']);
+const RESTARTABLE = new Set(['deployments.apps', 'statefulsets.apps', 'daemonsets.apps']);
 
-/** Shows the actions that the object's kind supports: scale, restart, roll back, delete. */
-export function ObjectActions({ kind, object, onDone }: Props) {
-  const { namespace, name } = object.metadata;
-  const path = objectPath(kind, namespace, name);
-  const [isAsking, setAsking] = useState(false);
-  const patch = (body: unknown, suffix = '') =>
-    notifyOnError(async () => {
-      await mergePatch(`${path}${suffix}`, body);
-      onDone();
-    });
-  const restart = () => {
-    const annotations = { [RESTARTED_AT]: new Date().toISOString().slice(0, 19) + 'Z' };
-    patch({ spec: { template: { metadata: { annotations } } } });
-  };
-  const scaleTo = (replicas: number) => patch({ spec: { replicas } }, '/scale');
-  const remove = () =>
-    notifyOnError(async () => {
-      await kube(path, {
-        method: 'DELETE',
-        body: { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy: 'Background' },
-      });
-      location.hash = link(kindParts(kind));
-    });
-  const replicas = typeof object.spec?.replicas === 'number' ? object.spec.replicas : undefined;
-  const canScale = kind.subresources.includes('scale') && replicas !== undefined;
+/** What else is deleted with an object of these kinds. */
+const ALSO_DELETED: Readonly<Record<string, string>> = {
+  namespaces: 'Every object in the namespace is deleted with it, including its PersistentVolumeClaims.',
+  'customresourcedefinitions.apiextensions.k8s.io':
+    'Every object of this kind is deleted with it, in all namespaces.',
+  persistentvolumeclaims: 'Unless its volume has the reclaim policy Retain, the data is deleted too.',
+  nodes: 'The pods on the node are deleted too.',
+};
+
+export function ObjectActions(props: ActionProps) {
+  const { target, object } = props;
+  const id = idOf(target.kind);
+  const mayRollOut = useCan(actionOn(target, 'patch')) === true && RESTARTABLE.has(id);
+  const isPaused = fieldOf(object.spec, 'paused') === true;
   return (
     <div class="actions">
-      {canScale && (
-        <span class="scale">
-          <Button aria-label="Scale down" disabled={replicas === 0} onClick={() => scaleTo(replicas - 1)}>
-            −
-          </Button>
-          <output aria-label="Replicas">{replicas}</output>
-          <Button aria-label="Scale up" onClick={() => scaleTo(replicas + 1)}>
-            +
-          </Button>
-        </span>
+      {target.kind.subresources.includes('scale') && <Scale {...props} />}
+      {mayRollOut && isPaused && (
+        <span class="quiet">Paused. Resume the rollout to restart or roll back.</span>
       )}
-      {RESTARTABLE.has(kind.resource) && <Button onClick={restart}>Restart</Button>}
-      {kind.resource === 'deployments' && <RollBack deployment={object} path={path} onDone={onDone} />}
-      {isAsking ? (
-        <>
-          <Button class="is-danger" onClick={remove}>
-            Delete {name}
-          </Button>
-          <Button class="is-quiet" onClick={() => setAsking(false)}>
-            Cancel
-          </Button>
-        </>
-      ) : (
-        <Button class="is-danger" onClick={() => setAsking(true)}>
-          Delete
-        </Button>
-      )}
+      {mayRollOut && <Rollout {...props} verb={isPaused ? 'resume' : 'restart'} />}
+      {mayRollOut && !isPaused && id === 'deployments.apps' && <RollBack {...props} />}
+      {target.kind.verbs.includes('delete') && <Delete {...props} />}
     </div>
   );
 }
 
-type ReplicaSet = AnyObject & { readonly spec?: { readonly template?: PodTemplateSpec } };
+function Rollout({ target, object, refresh, verb }: ActionProps & { readonly verb: 'restart' | 'resume' }) {
+  const [isSending, setSending] = useState(false);
+  const send = async () => {
+    const annotations = { [RESTARTED_AT]: new Date().toISOString() };
+    const spec = verb === 'resume' ? { paused: null } : { template: { metadata: { annotations } } };
+    const result = await mergePatch(pathOfTarget(target), { metadata: { uid: object.metadata.uid }, spec });
 
-/** Does what `kubectl rollout undo` does: copies the template of an earlier ReplicaSet back into the Deployment. */
-function RollBack({ deployment, path, onDone }: { deployment: AnyObject; path: string; onDone: () => void }) {
-  const [earlier, setEarlier] = useState<readonly ReplicaSet[] | undefined>();
-  const read = () =>
-    notifyOnError(async () => {
-      const sets = `/apis/apps/v1/namespaces/${deployment.metadata.namespace}/replicasets`;
-      const { items } = await kube<{ items: readonly ReplicaSet[] | null }>(sets);
-      const own = (items ?? [])
-        .filter(({ metadata }) =>
-          metadata.ownerReferences?.some(({ uid }) => uid === deployment.metadata.uid),
-        )
-        .filter((set) => revisionOf(set) !== revisionOf(deployment))
-        .sort((a, b) => (revisionOf(b) > revisionOf(a) ? 1 : -1));
-      if (own.length === 0) notify('There is no earlier revision to roll back to.');
-      setEarlier(own);
-    });
-  const goBack = (set: ReplicaSet) =>
-    notifyOnError(async () => {
-      const { template } = set.spec ?? {};
-      const { 'pod-template-hash': _, ...labels } = template?.metadata?.labels ?? {};
-      const restored = { ...template, metadata: { ...template?.metadata, labels } };
-      await kube(path, {
-        method: 'PATCH',
-        type: 'application/json-patch+json',
-        body: [{ op: 'replace', path: '/spec/template', value: restored }],
-      });
-      setEarlier(undefined);
-      onDone();
-    });
-  if (earlier === undefined || earlier.length === 0) {
-    return <Button onClick={read}>Roll back</Button>;
-  }
+    const isPaused = fieldOf(fieldOf(result, 'spec'), 'paused') === true;
+    const done =
+      verb === 'resume'
+        ? 'was resumed'
+        : isPaused
+          ? 'has been paused, and restarts when it is resumed'
+          : 'is restarting';
+    notifyDone(`${titleOf(target)} ${done}.`, kubectl(target, `rollout ${verb}`));
+    await refresh();
+  };
+  const onClick = ({ detail }: MouseEvent) => {
+    if (isSending || detail > 1) return;
+    setSending(true);
+    notifyOnError(() => send().finally(() => setSending(false)));
+  };
   return (
-    <Menu
-      label="Revision to roll back to"
-      className="button"
-      items={earlier.map((set) => ({
-        label: `Revision ${revisionOf(set)}: ${(set.spec?.template?.spec?.containers ?? []).map(({ image }) => image).join(', ')}`,
-        act: () => goBack(set),
-      }))}
-    >
-      Roll back to …
-    </Menu>
+    <Button aria-busy={isSending} onClick={onClick}>
+      {verb === 'resume' ? 'Resume' : 'Restart'}
+    </Button>
   );
 }
 
-/** Returns the revision annotation as a bigint, because it may have more digits than a number can hold. */
-function revisionOf({ metadata }: AnyObject): bigint {
-  const revision = metadata.annotations?.[REVISION] ?? '';
-  return /^\d+$/.test(revision) ? BigInt(revision) : 0n;
+function Delete({ target, object, refresh }: ActionProps) {
+  const { kind, namespace, name } = target;
+  const mayDelete = useCan(actionOn(target, 'delete'));
+  const command = kubectl(target, 'delete');
+
+  const remove = async () => {
+    const question = (
+      <>
+        <p>{ALSO_DELETED[idOf(kind)] ?? 'The objects that it owns are deleted with it.'}</p>
+        <Command text={command} />
+      </>
+    );
+    if (!(await confirmAction(`Delete ${titleOf(target)}?`, `Delete ${name}`, question))) return;
+
+    const preconditions = { uid: object.metadata.uid };
+    const body = { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy: 'Background', preconditions };
+    const left = await kube<Partial<AnyObject>>(pathOfTarget(target), { method: 'DELETE', body }).catch(
+      (error: unknown) => {
+        if (!(error instanceof ApiError) || !/precondition/i.test(error.message)) throw error;
+        throw new Error(`${titleOf(target)} was recreated in the meantime. The new object was not deleted.`);
+      },
+    );
+
+    const isTerminating = left.metadata?.deletionTimestamp !== undefined;
+    notifyDone(`${titleOf(target)} ${isTerminating ? 'is being' : 'was'} deleted.`, command);
+    // The page of an object with finalizers says what it waits for. The user may also have moved on.
+    const isHere = link(route.value.parts) === link(objectParts(kind, namespace, name));
+    if (isTerminating && fieldOf(left.metadata, 'finalizers') !== undefined) await refresh();
+    else if (isHere) location.hash = link(kindParts(kind));
+  };
+
+  return (
+    mayDelete === true && (
+      <Button class="is-danger" onClick={() => notifyOnError(remove)}>
+        Delete
+      </Button>
+    )
+  );
 }

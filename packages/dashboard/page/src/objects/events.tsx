@@ -3,10 +3,11 @@ import { useMemo } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
 import type { KubeObject } from '../api/live-list.ts';
 import { useObjects } from '../api/use-objects.ts';
+import { useShowMore } from '../shell/show-more.tsx';
 
 export type EventObject = KubeObject & Partial<Omit<Event, 'metadata'>>;
 
-const SHOWN_MAX = 50;
+const EVENTS_AT_ONCE = 50;
 
 export function eventTime({ lastTimestamp, series, eventTime: made, metadata }: EventObject): string {
   return lastTimestamp ?? series?.lastObservedTime ?? made ?? metadata.creationTimestamp ?? '';
@@ -18,17 +19,24 @@ export function Events({ object }: { object: KubeObject }) {
   const where = namespace ?? 'default';
   const about =
     uid === undefined || object.kind === 'Node' ? `involvedObject.name=${name}` : `involvedObject.uid=${uid}`;
-  const { items, isLoaded } = useObjects<EventObject>(
+  const { items, isLoaded, error } = useObjects<EventObject>(
     `/api/v1/namespaces/${where}/events?fieldSelector=${encodeURIComponent(about)}`,
   );
-  const newest = useMemo(
-    () => items.toSorted((a, b) => eventTime(b).localeCompare(eventTime(a))).slice(0, SHOWN_MAX),
-    [items],
-  );
+  const sorted = useMemo(() => items.toSorted((a, b) => eventTime(b).localeCompare(eventTime(a))), [items]);
+  const [newest, more] = useShowMore(sorted, EVENTS_AT_ONCE, 'events');
   return (
     <section class="card block">
       <h2>Events</h2>
-      {isLoaded && newest.length === 0 && <p class="quiet">No events in the last hour.</p>}
+      {error !== undefined && (
+        <p class="quiet">
+          {error.code === 403
+            ? `You may not list the events in the namespace ${where}.`
+            : `The events could not be read: ${error.message}`}
+        </p>
+      )}
+      {error === undefined && newest.length === 0 && (
+        <p class="quiet">{isLoaded ? 'No events in the last hour.' : 'Loading …'}</p>
+      )}
       <ul class="events">
         {newest.map((event) => {
           const count = event.series?.count ?? event.count ?? 1;
@@ -43,6 +51,7 @@ export function Events({ object }: { object: KubeObject }) {
           );
         })}
       </ul>
+      {more}
     </section>
   );
 }

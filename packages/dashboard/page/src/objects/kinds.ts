@@ -1,14 +1,11 @@
-import { type DiscoveredResource, discoverResources } from '@kubelab/api/discovery';
-import type { Condition } from '@kubelab/inspect/objects';
+import { type DiscoveredResource, type DiscoveredResources, discoverResources } from '@kubelab/api/discovery';
 import { pathOf } from '@kubelab/inspect/why';
 import { kube } from '../api/http.ts';
 import type { KubeObject } from '../api/live-list.ts';
 import { Store } from '../api/store.ts';
 
-export type AnyObject = KubeObject & {
-  readonly spec?: Readonly<Record<string, unknown>>;
-  readonly status?: { readonly conditions?: readonly Condition[] } & Readonly<Record<string, unknown>>;
-};
+/** Only the metadata has a known shape. In a custom resource, every other field can have any type. */
+export type AnyObject = KubeObject & { readonly spec?: unknown; readonly status?: unknown };
 
 /** A kind of object, as the server's discovery describes it. */
 export type Kind = DiscoveredResource;
@@ -20,16 +17,29 @@ export const kindsProblem = new Store<string | undefined>(undefined);
 /**
  * Refreshes the list of kinds from discovery. The result is not reused between calls, because custom resources may be added and removed.
  */
-export async function readKinds(): Promise<void> {
-  const { resources, failures } = await discoverResources((path) => kube(path));
-  const silent = failures.map(({ groupVersion }) => groupVersion).join(', ');
-  kindsProblem.set(silent === '' ? undefined : `These API groups are not responding: ${silent}`);
-  const found = resources.filter(({ verbs }) => verbs.includes('list'));
+export async function readKinds(): Promise<DiscoveredResources> {
+  const discovered = await discoverResources((path) => kube(path));
+  const silent = discovered.failures.map(({ groupVersion }) => groupVersion);
+  kindsProblem.set(
+    silent.length === 0 ? undefined : `These API groups are not responding: ${silent.join(', ')}`,
+  );
+
+  // A group that did not respond keeps its kinds, so that the page of one of its objects stays open.
+  const listable = discovered.resources.filter(({ verbs }) => verbs.includes('list'));
+  const isUnread = (kind: Kind) =>
+    silent.includes(kind.apiVersion) && !listable.some((each) => idOf(each) === idOf(kind));
+  const found = [...listable, ...kinds.value.filter(isUnread)];
   if (JSON.stringify(found) !== JSON.stringify(kinds.value)) kinds.set(found);
+  return discovered;
+}
+
+/** Identifies a kind, as in `pods` or `deployments.apps`. A custom resource can have the name of a built-in one. */
+export function idOf({ resource, group }: Pick<Kind, 'group' | 'resource'>): string {
+  return group === '' ? resource : `${resource}.${group}`;
 }
 
 export function collectionPath(kind: Kind, namespace = ''): string {
-  return pathOf(kind, namespace || undefined);
+  return pathOf(kind, encodeURIComponent(namespace) || undefined);
 }
 
 export function objectPath(kind: Kind, namespace: string | undefined, name: string): string {
@@ -96,7 +106,9 @@ export function sectionsOf(list: readonly Kind[]) {
   const shown = list.filter(({ group }) => group !== 'events.k8s.io');
   const known = SECTIONS.map(([title, resources]) => ({
     title,
-    kinds: resources.flatMap((resource) => shown.find((each) => each.resource === resource) ?? []),
+    kinds: resources.flatMap(
+      (resource) => shown.find((each) => each.resource === resource && OWN_GROUPS.test(each.group)) ?? [],
+    ),
   }));
   const others = shown.filter((kind) => !known.some((section) => section.kinds.includes(kind)));
   const custom = Map.groupBy(
@@ -104,8 +116,8 @@ export function sectionsOf(list: readonly Kind[]) {
     ({ group }) => group,
   );
   return [
-    ...[...custom].map(([title, found]) => ({ title, kinds: found })),
     ...known,
+    ...[...custom].map(([title, found]) => ({ title, kinds: found })),
     { title: 'Others', kinds: others.filter(({ group }) => OWN_GROUPS.test(group)) },
   ].filter((section) => section.kinds.length > 0);
 }

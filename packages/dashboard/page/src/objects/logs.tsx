@@ -1,180 +1,194 @@
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { PodLike } from '@kubelab/inspect/objects';
-import { plainText, withoutColours } from '@kubelab/inspect/plain-text';
-import { selects } from '../../../src/core/workloads.ts';
-import type { KubeObject } from '../api/live-list.ts';
+import { type LabelSelectorLike, labelSelectorMatcher } from '@kubelab/api/labels';
+import { plainText } from '@kubelab/inspect/plain-text';
+import { fieldOf } from '@kubelab/inspect/recording';
+import { useMemo, useState } from 'preact/hooks';
+import { containersOf } from '../../../src/core/containers.ts';
 import { source as pageSource } from '../api/source.ts';
+import { useCan } from '../api/use-can.ts';
 import { useObjects } from '../api/use-objects.ts';
-import type { AnyObject, Kind } from './kinds.ts';
+import { Button } from '../shell/button.tsx';
+import { Command, commandLine } from '../shell/command.tsx';
+import { type AnyObject, idOf, type Kind } from './kinds.ts';
+import { LogBox } from './log-box.tsx';
+import { LINES_MAX } from './log-session.ts';
+import type { Target } from './target.ts';
+import { useLog } from './use-log.ts';
 
-interface Line {
-  readonly id: number;
-  readonly source: string;
-  readonly text: string;
+interface Props {
+  readonly target: Target;
+  readonly object: AnyObject;
+  /** True if the object has been deleted since it was read. */
+  readonly isGone: boolean;
 }
 
-type Pod = KubeObject &
-  PodLike & { readonly spec?: { readonly containers?: readonly { readonly name: string }[] } };
-
-const LINES_MAX = 5000;
-/** The maximum number of log streams in one view. For a larger workload, only the first pods are shown. */
+/** The kinds whose `spec.selector` is a label selector, and those where it is a plain map of labels. */
+const WORKLOADS = new Set([
+  'deployments.apps',
+  'replicasets.apps',
+  'statefulsets.apps',
+  'daemonsets.apps',
+  'jobs.batch',
+]);
+const MAP_SELECTORS = new Set(['services', 'replicationcontrollers']);
+/** The maximum number of containers that are followed at once. The others can be chosen one at a time. */
 const SOURCES_MAX = 20;
-const TAIL_LINES = 200;
-const AGAIN_MS = 1000;
-const DRAW_MS = 60;
-/** An unfinished line is cut into pieces of this length. */
-const REST_CHARACTERS_MAX = 64 * 1024;
 
-/** Shows the logs of a pod, or of all pods of a workload, and follows them across restarts. */
-export function Logs({ kind, object }: { kind: Kind; object: AnyObject }) {
-  const { namespace, name } = object.metadata;
-  const isPod = kind.resource === 'pods';
-  const { items } = useObjects<Pod>(`/api/v1/namespaces/${namespace}/pods`);
-  const selector = (object.spec?.selector as { matchLabels?: Record<string, string> } | undefined)
-    ?.matchLabels;
-  const sources = useMemo(() => {
-    const own = items.filter(({ metadata }) =>
-      isPod ? metadata.name === name : selects(selector, metadata.labels),
-    );
-    return own
-      .flatMap((pod) =>
-        (pod.spec?.containers ?? []).map((container) => `${pod.metadata.name}/${container.name}`),
-      )
-      .slice(0, SOURCES_MAX)
-      .sort()
-      .join(' ');
-  }, [items, name, selector]);
+export function hasLogs(kind: Kind): boolean {
+  return idOf(kind) === 'pods' || WORKLOADS.has(idOf(kind)) || MAP_SELECTORS.has(idOf(kind));
+}
+
+/** Shows the logs of a pod, or of all pods that an object selects. */
+export function Logs({ target: { kind, namespace = '', name }, object, isGone }: Props) {
+  const isPod = idOf(kind) === 'pods';
+  const selector = isPod ? '' : selectorOf(kind, object);
+  const path = `/api/v1/namespaces/${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`;
+  const pods = useObjects<AnyObject>(selector === '' ? undefined : path);
+  const mayRead = useCan({
+    verb: 'get',
+    resource: 'pods',
+    subresource: 'log',
+    namespace,
+    name: isPod ? name : undefined,
+  });
   const [chosen, setChosen] = useState('');
-  const [isFollowing, setFollowing] = useState(true);
-  const followed = chosen === '' ? sources : chosen;
-  const lines = useLogLines(namespace ?? '', followed);
-  const box = useRef<HTMLDivElement>(null);
-  useEffect(() => {
-    if (isFollowing && box.current !== null) box.current.scrollTop = box.current.scrollHeight;
-  }, [lines, isFollowing]);
-  const all = sources.split(' ').filter(Boolean);
+  const [isPrevious, setPrevious] = useState(false);
+
+  const all = useMemo(
+    () =>
+      (isPod
+        ? [object]
+        : pods.items.toSorted((a, b) => a.metadata.name.localeCompare(b.metadata.name))
+      ).flatMap((pod) =>
+        containersOf(pod).map((container) => ({
+          ...container,
+          id: `${pod.metadata.name}/${container.name}`,
+        })),
+      ),
+    [pods.items, object],
+  );
+  const sources = useMemo(
+    () => (isGone ? [] : all.filter(({ id }) => chosen === '' || id === chosen).slice(0, SOURCES_MAX)),
+    [all, chosen, isGone],
+  );
+  const log = useLog({ namespace, isPrevious }, chosen, sources);
+  if (mayRead === false)
+    return <p class="notice">You may not read the logs of pods in the namespace {namespace}.</p>;
+
+  const [pod = name, container] = chosen === '' ? [] : chosen.split('/');
+  const command = commandLine(
+    'kubectl',
+    'logs',
+    ...(isPod || container !== undefined ? [pod] : ['-l', selector, '--tail=-1']),
+    '-n',
+    namespace,
+    ...(container !== undefined
+      ? ['-c', container]
+      : all.length > 1
+        ? ['--all-containers', '--prefix', '--ignore-errors']
+        : []),
+    ...(isPrevious ? ['--previous'] : ['-f', sources.length > 5 && `--max-log-requests=${all.length}`]),
+  );
+  const isListed = isPod || selector === '' || pods.isLoaded;
+
+  const prefix = chosen !== '' || (isPod && all.length === 1) ? 'none' : isPod ? 'container' : 'both';
+  const earlier = (log.shown.blocks[0]?.id ?? 0) > 0 ? 'dropped' : log.shown.isCut ? 'unread' : undefined;
+
   return (
     <div class="logs">
       <div class="editor-bar">
-        {all.length > 1 && (
+        {(all.length > 1 || chosen !== '') && (
           <select
             class="field"
             aria-label="Container"
             onChange={(event) => setChosen(event.currentTarget.value)}
           >
-            <option value="">All {all.length} containers</option>
-            {all.map((source) => (
-              <option key={source} value={source}>
-                {source}
+            <option value="">
+              {all.length > SOURCES_MAX ? `The first ${SOURCES_MAX} of` : 'All'} {all.length} containers
+            </option>
+            {chosen !== '' && !all.some(({ id }) => id === chosen) && <option selected>{chosen}</option>}
+            {all.map(({ id, name: own, role }) => (
+              <option key={id} value={id} selected={id === chosen}>
+                {isPod ? own : id}
+                {role && ` (${role})`}
               </option>
             ))}
           </select>
         )}
-        <label>
-          <input
-            type="checkbox"
-            checked={isFollowing}
-            onChange={(event) => setFollowing(event.currentTarget.checked)}
-          />{' '}
-          Follow
-        </label>
-        {pageSource.isReadOnly && <span class="quiet">The whole log, with known Secret values removed.</span>}
-      </div>
-      <div class="log-box card" ref={box} role="log" tabIndex={0}>
-        {lines.map(({ id, source, text }) => (
-          <p key={id}>
-            {all.length > 1 && chosen === '' && (
-              <b style={{ '--hue': String(hueOf(source)) }}>{source.split('/')[0]}</b>
-            )}
-            {text}
-          </p>
-        ))}
-        {lines.length === 0 && (
-          <p class="quiet">
-            {pageSource.isReadOnly
-              ? 'The recording has no log lines for this object. The logs of the lab’s components are under Logs.'
-              : 'No log output yet.'}
-          </p>
+        <Check label="Follow" isOn={log.isFollowing} onChange={log.setFollowing} />
+        {pageSource.isReadOnly ? (
+          <span class="quiet">The whole log, with known Secret values removed.</span>
+        ) : (
+          <Check label="Before the last restart" isOn={isPrevious} onChange={setPrevious} />
         )}
+        {log.newCount > 0 && <span class="quiet">New lines: {log.newCount.toLocaleString('en')}</span>}
+        {!pageSource.isReadOnly && (isPod || selector !== '') && <Command text={command} />}
       </div>
+      {earlier !== undefined && (
+        <p class="quiet log-start">
+          {earlier === 'unread' && log.tailLines < LINES_MAX ? (
+            <>
+              The log of each container starts at its last {log.tailLines.toLocaleString('en')} lines.{' '}
+              <Button aria-busy={!log.isLoaded} onClick={log.loadEarlier}>
+                Load earlier lines
+              </Button>
+            </>
+          ) : (
+            `This view keeps the last ${LINES_MAX.toLocaleString('en')} lines. The command above prints all of them.`
+          )}
+        </p>
+      )}
+      {pods.error !== undefined && (
+        <p class="notice is-bad">The pods could not be listed: {pods.error.message}</p>
+      )}
+      {log.errors.size > 0 && (
+        <div class="notice log-errors" tabIndex={0}>
+          {[...log.errors].map(([id, why]) => (
+            <p key={id}>
+              <b>{isPod ? id.split('/')[1] : id}</b> {plainText(why)}
+            </p>
+          ))}
+        </div>
+      )}
+      <LogBox
+        blocks={log.shown.blocks}
+        prefix={prefix}
+        isFollowing={log.isFollowing}
+        onScrollUp={() => log.setFollowing(false)}
+      >
+        {log.shown.blocks.length === 0 && log.errors.size === 0 && pods.error === undefined && (
+          <p class="quiet">{isListed && log.isLoaded ? whyEmpty(sources.length) : 'Loading …'}</p>
+        )}
+      </LogBox>
     </div>
   );
 }
 
-function useLogLines(namespace: string, sources: string): readonly Line[] {
-  const [lines, setLines] = useState<readonly Line[]>([]);
-  useEffect(() => {
-    const buffer: Line[] = [];
-    let next = 1;
-    let drawing: ReturnType<typeof setTimeout> | undefined;
-    const add = (source: string, text: string) => {
-      buffer.push({ id: next++, source, text: plainText(withoutColours(text)) });
-      if (buffer.length > LINES_MAX) buffer.splice(0, buffer.length - LINES_MAX);
-      drawing ??= setTimeout(() => {
-        drawing = undefined;
-        setLines([...buffer]);
-      }, DRAW_MS);
-    };
-    setLines([]);
-    const ends = sources
-      .split(' ')
-      .filter(Boolean)
-      .map((source) => followLog(namespace, source, (text) => add(source, text)));
-    return () => {
-      clearTimeout(drawing);
-      for (const end of ends) end();
-    };
-  }, [namespace, sources]);
-  return lines;
+function whyEmpty(sourceCount: number): string {
+  if (pageSource.isReadOnly)
+    return 'The recording has no log lines for this object. The logs of the lab’s components are under Logs.';
+  return sourceCount === 0 ? 'There is no pod to read a log from.' : 'No log output yet.';
 }
 
-/** Follows a log across container restarts, by requesting it again from the time of the last line. */
-function followLog(namespace: string, source: string, onLine: (text: string) => void): () => void {
-  const [pod = '', container = ''] = source.split('/');
-  let isOver = false;
-  let lastTime = '';
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  let stream = open();
-  return () => {
-    isOver = true;
-    clearTimeout(timer);
-    stream.end();
-  };
-
-  function open() {
-    const from = lastTime === '' ? `tailLines=${TAIL_LINES}` : `sinceTime=${encodeURIComponent(lastTime)}`;
-    const path = `/api/v1/namespaces/${namespace}/pods/${pod}/log?container=${container}&follow=true&timestamps=true&${from}`;
-    const resumeAfter = lastTime;
-    let rest = '';
-    const take = (line: string) => {
-      const space = line.indexOf(' ');
-      const time = line.slice(0, space);
-      // Skip duplicate lines, which arrive because `sinceTime` only has a precision of one second.
-      if (time <= resumeAfter) return;
-      lastTime = time;
-      onLine(line.slice(space + 1));
-    };
-    return pageSource.open('read', path, {
-      onData(text) {
-        const lines = (rest + text).split('\n');
-        rest = lines.pop() ?? '';
-        for (const line of lines) take(line);
-        if (rest.length > REST_CHARACTERS_MAX) {
-          take(rest);
-          rest = '';
-        }
-      },
-      onEnd() {
-        if (rest !== '') take(rest);
-        if (!isOver) timer = setTimeout(() => (stream = open()), AGAIN_MS);
-      },
-    });
-  }
+function Check({
+  label,
+  isOn,
+  onChange,
+}: {
+  label: string;
+  isOn: boolean;
+  onChange: (isOn: boolean) => void;
+}) {
+  return (
+    <label>
+      <input type="checkbox" checked={isOn} onChange={(event) => onChange(event.currentTarget.checked)} />{' '}
+      {label}
+    </label>
+  );
 }
 
-/** Derives a hue from the pod's name, so that its colour is stable. */
-function hueOf(source: string): number {
-  let hash = 0;
-  for (const character of source) hash = (hash * 31 + character.charCodeAt(0)) % 360;
-  return hash;
+/** Returns the object's selector as text, or an empty string if it selects no pods. */
+function selectorOf(kind: Kind, object: AnyObject): string {
+  const selector = fieldOf(object.spec, 'selector');
+  const wanted = MAP_SELECTORS.has(idOf(kind)) ? { matchLabels: selector } : selector;
+  return labelSelectorMatcher(wanted as LabelSelectorLike | undefined).toString();
 }

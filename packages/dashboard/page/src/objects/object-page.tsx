@@ -1,88 +1,94 @@
-import { errorMessage } from '@kubelab/component-base/errors';
-import { useCallback, useEffect, useState } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
-import { kubeAt, moment } from '../api/moment.ts';
+import type { ComponentChildren } from 'preact';
+import { moment } from '../api/moment.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { Writes } from '../recording/writes.tsx';
+import { Boundary } from '../shell/boundary.tsx';
 import { link, route } from '../shell/route.ts';
 import { TraceTab } from '../trace/trace.tsx';
 import { ObjectActions } from './actions.tsx';
-import { Events } from './events.tsx';
 import { Explained } from './explanation.tsx';
-import { type AnyObject, type Kind, kindParts, objectParts, objectPath } from './kinds.ts';
-import { Logs } from './logs.tsx';
-import { Owners } from './owners.tsx';
+import { type AnyObject, idOf, kindParts, objectParts } from './kinds.ts';
+import { hasLogs, Logs } from './logs.tsx';
+import { Overview } from './overview.tsx';
 import { Problems } from './problems.tsx';
 import { RequestTab } from './request-path.tsx';
+import { pathOfTarget, type Target } from './target.ts';
 import { Terminal } from './terminal.tsx';
 import { Usage } from './usage.tsx';
+import { useObject } from './use-object.ts';
 import { Why } from './why.tsx';
-import { YamlEditor } from './yaml-editor.tsx';
+import { WithEditors } from './with-editors.tsx';
 import { YamlView } from './yaml-view.tsx';
 
-interface Props {
-  readonly kind: Kind;
-  readonly namespace: string | undefined;
-  readonly name: string;
-}
-
-const REFRESH_MS = 2000;
-const HAS_PODS = new Set(['deployments', 'replicasets', 'statefulsets', 'daemonsets', 'jobs']);
+const PRESENT_ONLY = new Set(['logs', 'terminal', 'usage']);
 
 /** The page of one object: its state, owners, events and YAML, and for pods also logs and a terminal. */
-export function ObjectPage({ kind, namespace, name }: Props) {
+export function ObjectPage(target: Target) {
+  const { kind, namespace, name } = target;
   const { query } = useStore(route);
   const at = useStore(moment);
-  const tab = query.get('tab') ?? 'overview';
-  const [object, setObject] = useState<AnyObject | undefined>();
-  const [error, setError] = useState<string | undefined>();
-  const path = objectPath(kind, namespace, name);
-  const read = useCallback(
-    () =>
-      kubeAt<AnyObject>(path, at).then(
-        (found) => {
-          setError(undefined);
-          setObject((before) =>
-            before?.metadata.resourceVersion === found.metadata.resourceVersion ? before : found,
-          );
-        },
-        (why: unknown) => {
-          setError(errorMessage(why));
-          // In the live view, keep the last known object while the API is unavailable.
-          if (at !== undefined || source.isReadOnly) setObject(undefined);
-        },
-      ),
-    [path, at],
-  );
-  useEffect(() => {
-    void read();
-    if (at !== undefined) return undefined;
-    const timer = setInterval(() => void (document.hidden || read()), REFRESH_MS);
-    return () => clearInterval(timer);
-  }, [read]);
-  const refresh = () => void read();
-  const isPod = kind.group === '' && kind.resource === 'pods';
+  const { object: last, error, isOld, refresh } = useObject(pathOfTarget(target), at);
+  // After a temporary error the last version stays, with a note. Logs and a terminal also outlive their pod.
+  const object = error === undefined || error.isTemporary ? last : undefined;
+
   const { isReadOnly, replay } = source;
   const isLive = at === undefined && !isReadOnly;
+  const isPod = idOf(kind) === 'pods';
   const isScanned =
-    !isReadOnly &&
-    kind.group === '' &&
-    kind.resource === 'namespaces' &&
-    object?.metadata.deletionTimestamp === undefined;
-  const tabs = [
-    ['overview', 'Overview'],
-    ['yaml', 'YAML'],
-    ...(replay === undefined ? [] : [['changes', 'Changes']]),
-    ['trace', 'Trace'],
-    ...(isPod || HAS_PODS.has(kind.resource) ? [['logs', 'Logs']] : []),
-    ...(isPod && !isReadOnly ? [['terminal', 'Terminal']] : []),
-    ...(isPod && isLive ? [['request', 'Request']] : []),
-    ...(isPod ? [['why', 'Scheduling']] : []),
-    ...((isPod || kind.resource === 'nodes') && !isReadOnly ? [['usage', 'Usage']] : []),
-  ] as const;
+    !isReadOnly && idOf(kind) === 'namespaces' && object?.metadata.deletionTimestamp === undefined;
+  const subject = { ...kind, namespace, name };
+  const explained = <Explained subject={subject} />;
+
+  const tabs: Record<string, false | readonly [title: string, content: ComponentChildren]> = {
+    overview: [
+      'Overview',
+      <>
+        {isScanned ? object && <Problems namespace={name} /> : error?.code !== 403 && explained}
+        {object && <Overview target={target} object={object} isLive={isLive} />}
+      </>,
+    ],
+    yaml: [
+      'YAML',
+      isLive ? (
+        <WithEditors>
+          {({ YamlEditor }) => <YamlEditor target={target} version={object} onSaved={() => void refresh()} />}
+        </WithEditors>
+      ) : (
+        object && <YamlView object={object} />
+      ),
+    ],
+    changes: replay !== undefined && ['Changes', <Writes replay={replay} only={target} />],
+    trace: [
+      'Trace',
+      (object ?? error) && (
+        <TraceTab subject={{ ...subject, metadata: error === undefined ? object?.metadata : undefined }} />
+      ),
+    ],
+    logs: hasLogs(kind) && [
+      'Logs',
+      last && <Logs key={last.metadata.uid} target={target} object={last} isGone={!object} />,
+    ],
+    terminal: isPod && !isReadOnly && ['Terminal', last && <Terminal target={target} pod={last} />],
+    request: isPod &&
+      isLive && ['Request', <RequestTab key={query.get('to')} from={{ namespace: namespace ?? '', name }} />],
+    why: isPod && [
+      'Scheduling',
+      <>
+        {explained}
+        {object && <Why key={object.metadata.uid} pod={object} />}
+      </>,
+    ],
+    usage: (isPod || idOf(kind) === 'nodes') && !isReadOnly && ['Usage', object && <Usage target={target} />],
+  };
+  const offered = Object.entries(tabs).flatMap(([id, each]) =>
+    each ? { id, title: each[0], content: each[1] } : [],
+  );
+  const tab = offered.find(({ id }) => id === query.get('tab')) ?? offered[0];
+
   return (
-    <section class="object">
+    <section class="object" aria-busy={isOld}>
       <p class="crumbs">
         <a href={link(kindParts(kind))}>{kind.kind}</a>
         {namespace !== undefined && (
@@ -93,92 +99,48 @@ export function ObjectPage({ kind, namespace, name }: Props) {
         )}
       </p>
       <header class="object-head">
-        <h1>{name}</h1>
-        {object !== undefined && isLive && <ObjectActions kind={kind} object={object} onDone={refresh} />}
+        <h1>{plainText(name)}</h1>
+        {object !== undefined && isLive && !isOld && (
+          <Boundary key={object.metadata.uid}>
+            <ObjectActions target={target} object={object} refresh={refresh} />
+          </Boundary>
+        )}
       </header>
       <nav class="object-tabs" aria-label="Object views">
-        {tabs.map(([id = '', title]) => (
+        {offered.map(({ id, title }) => (
           <a
             key={id}
             href={link(objectParts(kind, namespace, name), { tab: id === 'overview' ? undefined : id })}
-            aria-current={tab === id ? 'page' : undefined}
+            aria-current={id === tab?.id ? 'page' : undefined}
           >
             {title}
           </a>
         ))}
       </nav>
-      {error !== undefined && <p class="notice is-bad">{error}</p>}
-      {object === undefined && error === undefined && <p class="quiet">Loading …</p>}
-      {(tab === 'overview' || tab === 'why') && !isScanned && (
-        <Explained subject={{ ...kind, namespace, name }} />
+      {error !== undefined && (
+        <p class="notice is-bad">
+          {error.code === 403 && `You may not view this ${kind.kind}. `}
+          {error.code === 404 && last !== undefined && `This ${kind.kind} has been deleted. `}
+          {object !== undefined && 'This page may be out of date. '}
+          {error.message}
+        </p>
       )}
-      {object !== undefined && tab === 'overview' && isScanned && <Problems namespace={name} />}
-      {tab === 'request' && isPod && isLive && (
-        <RequestTab key={query.get('to')} from={{ namespace: namespace ?? '', name }} />
+      {last === undefined && error === undefined && <p class="quiet">Loading …</p>}
+      {object?.metadata.deletionTimestamp !== undefined && <Terminating object={object} />}
+      {at !== undefined && !isReadOnly && PRESENT_ONLY.has(tab?.id ?? '') && (
+        <p class="notice">This tab shows the present, because etcd has no history of it.</p>
       )}
-      {object !== undefined && tab === 'overview' && <Overview kind={kind} object={object} />}
-      {object !== undefined &&
-        tab === 'yaml' &&
-        (isLive ? (
-          <YamlEditor path={path} object={object} onSaved={refresh} />
-        ) : (
-          <YamlView object={object} />
-        ))}
-      {replay !== undefined && tab === 'changes' && (
-        <Writes replay={replay} only={{ kind, namespace, name }} />
-      )}
-      {object !== undefined && tab === 'logs' && <Logs kind={kind} object={object} />}
-      {object !== undefined && tab === 'terminal' && !isReadOnly && <Terminal pod={object} />}
-      {object !== undefined && tab === 'why' && <Why pod={object} />}
-      {object !== undefined && tab === 'usage' && !isReadOnly && <Usage kind={kind} object={object} />}
-      {(object ?? error) !== undefined && tab === 'trace' && (
-        <TraceTab
-          key={path}
-          subject={{ ...kind, namespace, name, metadata: error === undefined ? object?.metadata : undefined }}
-        />
-      )}
+      <Boundary key={tab?.id}>{tab?.content}</Boundary>
     </section>
   );
 }
 
-function Overview({ kind, object }: { kind: Kind; object: AnyObject }) {
-  const { metadata, status } = object;
-  const labels = Object.entries(metadata.labels ?? {});
+function Terminating({ object }: { readonly object: AnyObject }) {
+  const { finalizers = [] } = object.metadata as { finalizers?: readonly string[] };
   return (
-    <div class="overview">
-      <Owners kind={kind} object={object} />
-      {(status?.conditions ?? []).length > 0 && (
-        <section class="card block">
-          <h2>Conditions</h2>
-          <ul class="conditions">
-            {status?.conditions?.map((condition) => (
-              <li key={condition.type}>
-                <b>{condition.type}</b>{' '}
-                <span class={`label state is-${condition.status.toLowerCase()}`}>{condition.status}</span>
-                <p>{plainText([condition.reason, condition.message].filter(Boolean).join(': '), 600)}</p>
-              </li>
-            ))}
-          </ul>
-        </section>
-      )}
-      <Events object={object} />
-      <section class="card block">
-        <h2>Metadata</h2>
-        <dl class="facts">
-          <dt>Created</dt>
-          <dd>{metadata.creationTimestamp ?? ''}</dd>
-          {labels.length > 0 && <dt>Labels</dt>}
-          {labels.length > 0 && (
-            <dd>
-              {labels.map(([key, value]) => (
-                <a key={key} class="tag" href={link(kindParts(kind), { labels: `${key}=${value}` })}>
-                  {plainText(`${key}=${value}`, 120)}
-                </a>
-              ))}
-            </dd>
-          )}
-        </dl>
-      </section>
-    </div>
+    <p class="notice terminating">
+      This {object.kind} is being deleted.
+      {finalizers.length > 0 && ` It stays until these finalizers are removed: ${finalizers.join(', ')}.`}
+    </p>
   );
 }

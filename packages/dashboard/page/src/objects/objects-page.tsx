@@ -1,56 +1,117 @@
 import { errorMessage } from '@kubelab/component-base/errors';
-import { useEffect, useMemo, useState } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
-import { AS_TABLE, type Row } from '../api/live-list.ts';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { moment } from '../api/moment.ts';
+import { poll } from '../api/poll.ts';
+import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
-import { useObjects, useObjectsAt } from '../api/use-objects.ts';
-import { useRetry } from '../api/use-retry.ts';
+import { Boundary } from '../shell/boundary.tsx';
 import { link, route } from '../shell/route.ts';
+import { Collection } from './collection.tsx';
 import {
-  collectionPath,
   type Kind,
   kindOfParts,
   kindParts,
   kinds,
   kindsProblem,
   objectOfParts,
-  objectParts,
   readKinds,
   sectionsOf,
 } from './kinds.ts';
+import { lastNamespace, ownNamespace, rememberNamespace } from './namespaces.tsx';
 import { ObjectPage } from './object-page.tsx';
-import { TextFilter } from './text-filter.tsx';
+import { WithEditors } from './with-editors.tsx';
 
-/** Lists all kinds that the API server serves, and shows their objects in the server-side Table format. */
+const RETRY_MS = 2000;
+/** Custom resource definitions come and go while the view is open. */
+const REFRESH_MS = 30_000;
+const PODS = ['objects', '-', 'v1', 'pods'];
+
+/** Lists all kinds that the API server serves, next to the chosen kind's objects or one of them. */
 export function ObjectsPage() {
-  const { parts, query } = useStore(route);
+  const { parts: given, query } = useStore(route);
+  const parts = given.length > 1 ? given : PODS;
   const list = useStore(kinds);
   const problem = useStore(kindsProblem);
-  const [error, setError] = useState<string | undefined>();
-  const retries = useRetry((error ?? problem) !== undefined);
-  useEffect(() => {
-    readKinds().then(
-      () => setError(undefined),
-      (why: unknown) => setError(errorMessage(why)),
-    );
-  }, [parts[1], retries]);
-  const kind = kindOfParts(list, parts.length > 3 ? parts : ['objects', '-', 'v1', 'pods']);
+  const kind = kindOfParts(list, parts);
+  const { isRead, error } = useDiscovery(kind === undefined ? parts.slice(0, 4).join('/') : kind.group);
   const object = objectOfParts(parts);
+
   return (
     <div class="objects">
       <KindList list={list} chosen={kind} />
       <div class="objects-main">
-        {error !== undefined && <p class="notice is-bad">{error}</p>}
+        {error !== undefined && <p class="notice is-bad">The resource types could not be read: {error}</p>}
         {problem !== undefined && <p class="notice">{problem}</p>}
-        {list.length === 0 && error === undefined && <p class="quiet">Loading resource types …</p>}
-        {kind !== undefined && object !== undefined && (
-          <ObjectPage key={parts.join('/')} kind={kind} namespace={object.namespace} name={object.name} />
+        {kind === undefined && !isRead && <p class="quiet">Loading resource types …</p>}
+        {kind === undefined && isRead && (error ?? problem) === undefined && (
+          <p class="notice">
+            The cluster has no resource type “{plainText(parts.slice(1, 4).at(-1) ?? '', 200)}”.
+          </p>
         )}
-        {kind !== undefined && object === undefined && (
-          <Collection key={kind.resource} kind={kind} query={query} />
+        {kind !== undefined && (
+          <Boundary key={parts.join('/')}>
+            {object === undefined ? (
+              <KindPage kind={kind} query={query} />
+            ) : (
+              <ObjectPage
+                kind={kind}
+                name={object.name}
+                namespace={kind.namespaced ? (object.namespace ?? ownNamespace()) : undefined}
+              />
+            )}
+          </Boundary>
         )}
       </div>
     </div>
+  );
+}
+
+/** Keeps the list of kinds current, and reads it at once when `wanted` changes. */
+function useDiscovery(wanted: string): { readonly isRead: boolean; readonly error?: string | undefined } {
+  const [result, setResult] = useState<{ wanted: string; error?: string }>();
+  useEffect(
+    () =>
+      poll(async (signal) => {
+        try {
+          if (document.hidden && kinds.value.length > 0) return RETRY_MS;
+          const { failures } = await readKinds();
+          if (!signal.aborted) setResult({ wanted });
+          return failures.length > 0 ? RETRY_MS : REFRESH_MS;
+        } catch (error) {
+          if (!signal.aborted) setResult({ wanted, error: errorMessage(error) });
+          return RETRY_MS;
+        }
+      }),
+    [wanted],
+  );
+  return { isRead: result?.wanted === wanted, error: result?.error };
+}
+
+/** Shows a kind's objects, or the editor for new ones. The chosen namespace also applies to the next kind. */
+function KindPage({ kind, query }: { readonly kind: Kind; readonly query: URLSearchParams }) {
+  const isLive = useStore(moment) === undefined && !source.isReadOnly;
+  const namespace = query.get('namespace') ?? lastNamespace();
+  useEffect(() => rememberNamespace(namespace), [namespace]);
+
+  const setFilter = (name: string, value: string) => {
+    if (name === 'namespace') rememberNamespace(value);
+    history.replaceState(null, '', link(kindParts(kind), { ...Object.fromEntries(query), [name]: value }));
+    dispatchEvent(new HashChangeEvent('hashchange'));
+  };
+
+  if (!query.has('create') || !isLive)
+    return <Collection kind={kind} chosen={namespace} query={query} onFilter={setFilter} />;
+  return (
+    <WithEditors>
+      {({ CreatePage }) => (
+        <CreatePage
+          kind={kind}
+          namespace={namespace || ownNamespace()}
+          onNamespace={(value) => setFilter('namespace', value)}
+        />
+      )}
+    </WithEditors>
   );
 }
 
@@ -92,136 +153,4 @@ function KindList({ list, chosen }: { list: readonly Kind[]; chosen: Kind | unde
       ))}
     </nav>
   );
-}
-
-/** Only this many rows are shown; people filter longer tables instead of reading them. */
-const ROWS_MAX = 500;
-
-function Collection({ kind, query }: { kind: Kind; query: URLSearchParams }) {
-  const namespace = query.get('namespace') ?? '';
-  const labels = query.get('labels') ?? '';
-  const text = query.get('text') ?? '';
-  const path = `${collectionPath(kind, kind.namespaced ? namespace : '')}${labels === '' ? '' : `?labelSelector=${encodeURIComponent(labels)}`}`;
-  const table = useObjects<Row>(path, AS_TABLE);
-  const set = (name: string) => (value: string) => {
-    history.replaceState(null, '', link(kindParts(kind), { namespace, labels, text, [name]: value }));
-    dispatchEvent(new HashChangeEvent('hashchange'));
-  };
-  const setFrom = (name: string) => (event: Event) => set(name)((event.target as HTMLInputElement).value);
-  const found = useMemo(() => filterRows(table.items, text), [table.items, text]);
-  const columns = (table.columns ?? [])
-    .map((column, i) => ({ ...column, i }))
-    .filter(({ priority }) => priority === 0);
-  const hasNamespaces = kind.namespaced && namespace === '';
-  return (
-    <section>
-      <header class="objects-head">
-        <h1>{kind.kind}</h1>
-        <span class="count">{table.isLoaded ? found.length : ''}</span>
-        <div class="filters">
-          <TextFilter value={text} onInput={set('text')} />
-          <input
-            class="field"
-            type="search"
-            placeholder="Labels: app=web"
-            aria-label="Filter by labels"
-            value={labels}
-            onChange={setFrom('labels')}
-          />
-          {kind.namespaced && <NamespaceSelect value={namespace} onChange={setFrom('namespace')} />}
-        </div>
-      </header>
-      {table.error !== undefined && <p class="notice is-bad">{table.error.message}</p>}
-      <div class="table-box card">
-        <table>
-          <thead>
-            <tr>
-              {hasNamespaces && <th>Namespace</th>}
-              {columns.map(({ name, description }) => (
-                <th key={name} title={description}>
-                  {name}
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {found.slice(0, ROWS_MAX).map(({ cells, metadata }) => (
-              <tr key={metadata.uid ?? metadata.name}>
-                {hasNamespaces && <td class="quiet">{metadata.namespace}</td>}
-                {columns.map(({ name, i }) => (
-                  <td key={name}>
-                    {i === 0 ? (
-                      <a href={link(objectParts(kind, metadata.namespace, metadata.name))}>
-                        {cellText(cells[i])}
-                      </a>
-                    ) : (
-                      cellText(cells[i])
-                    )}
-                  </td>
-                ))}
-              </tr>
-            ))}
-          </tbody>
-        </table>
-        {!table.isLoaded && table.error === undefined && <p class="table-empty">Loading …</p>}
-        {table.isLoaded && found.length === 0 && table.error === undefined && (
-          <p class="table-empty">
-            {table.items.length === 0 ? 'No resources found.' : 'No resources match the filter.'}
-          </p>
-        )}
-        {found.length > ROWS_MAX && (
-          <p class="table-empty">Showing the first {ROWS_MAX} resources. Use a filter to find the others.</p>
-        )}
-      </div>
-    </section>
-  );
-}
-
-function NamespaceSelect({ value, onChange }: { value: string; onChange: (event: Event) => void }) {
-  const { items, error } = useObjectsAt('/api/v1/namespaces', undefined);
-  const names = items.map(({ metadata }) => metadata.name).sort();
-  // A user who may not list namespaces can still enter the name of one.
-  if (error !== undefined && names.length === 0) {
-    return (
-      <input
-        class="field"
-        type="search"
-        placeholder="Namespace"
-        aria-label="Namespace"
-        value={value}
-        onChange={onChange}
-      />
-    );
-  }
-  return (
-    <select class="field" aria-label="Namespace" value={value} onChange={onChange}>
-      <option value="">All namespaces</option>
-      {names.map((name) => (
-        <option key={name} value={name} selected={name === value}>
-          {name}
-        </option>
-      ))}
-    </select>
-  );
-}
-
-const CELL_CHARACTERS_MAX = 160;
-
-function cellText(value: unknown): string {
-  if (value === null || value === undefined) return '';
-  return plainText(typeof value === 'string' ? value : JSON.stringify(value), CELL_CHARACTERS_MAX);
-}
-
-function filterRows(rows: readonly Row[], text: string): readonly Row[] {
-  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-  const sorted = rows.toSorted(
-    (a, b) =>
-      (a.metadata.namespace ?? '').localeCompare(b.metadata.namespace ?? '') ||
-      a.metadata.name.localeCompare(b.metadata.name, undefined, { numeric: true }),
-  );
-  if (words.length === 0) return sorted;
-  return sorted.filter(({ cells, metadata }) => {
-    const all = `${metadata.namespace ?? ''} ${cells.join(' ')}`.toLowerCase();
-    return words.every((word) => all.includes(word));
-  });
 }

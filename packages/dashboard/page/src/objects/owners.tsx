@@ -1,11 +1,14 @@
 import { errorMessage } from '@kubelab/component-base/errors';
-import { useEffect, useState } from 'preact/hooks';
+import { fieldOf } from '@kubelab/inspect/recording';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { podState } from '../../../src/core/pod-state.ts';
 import type { KubeObject } from '../api/live-list.ts';
 import { listAt, moment, readShown } from '../api/moment.ts';
+import { poll } from '../api/poll.ts';
 import { useStore } from '../api/store.ts';
 import { link } from '../shell/route.ts';
-import { collectionPath, findKind, type Kind, kinds, objectParts, objectPath } from './kinds.ts';
+import { collectionPath, findKind, idOf, type Kind, kinds, objectParts, objectPath } from './kinds.ts';
+import { useShowMore } from '../shell/show-more.tsx';
 
 interface Place {
   readonly kind: Kind | undefined;
@@ -16,16 +19,16 @@ interface Place {
 const REFRESH_MS = 3000;
 /** Limits the length of an owner chain. The chains that Kubernetes itself creates are shorter. */
 const CHAIN_MAX = 6;
-const CHILDREN_MAX = 24;
+const CHILDREN_AT_ONCE = 24;
 /** The resources that each kind creates. */
 const CHILDREN: Readonly<Record<string, readonly string[]>> = {
-  deployments: ['replicasets'],
-  replicasets: ['pods'],
-  statefulsets: ['pods', 'persistentvolumeclaims'],
-  daemonsets: ['pods'],
-  jobs: ['pods'],
-  cronjobs: ['jobs'],
-  services: ['endpointslices'],
+  'deployments.apps': ['replicasets.apps'],
+  'replicasets.apps': ['pods'],
+  'statefulsets.apps': ['pods', 'persistentvolumeclaims'],
+  'daemonsets.apps': ['pods'],
+  'jobs.batch': ['pods'],
+  'cronjobs.batch': ['jobs.batch'],
+  services: ['endpointslices.discovery.k8s.io'],
 };
 
 /** Shows a row of columns, with the object's owners on the left and its dependents on the right. */
@@ -34,50 +37,57 @@ export function Owners({ kind, object }: { kind: Kind; object: KubeObject }) {
   const at = useStore(moment);
   const [columns, setColumns] = useState<readonly (readonly Place[])[]>([]);
   const [failure, setFailure] = useState<string | undefined>();
-  useEffect(() => {
-    let isOver = false;
-    const look = async () => {
-      const self: Place = { kind, label: kind.kind, object };
-      const failures: string[] = [];
-      const report = (error: unknown) => void failures.push(errorMessage(error));
-      const children = async (place: Place) => (await childrenOf(place, list).catch(report)) ?? [];
-      const [up, down] = await Promise.all([ownersOf(object, list, report), children(self)]);
-      const grandchildren = (await Promise.all(down.map(children))).flat();
-      if (isOver) return;
-      setFailure(failures[0]);
-      setColumns([...up, [self], down, grandchildren].filter((column) => column.length > 0));
-    };
-    void look();
-    const timer = setInterval(() => void look(), REFRESH_MS);
-    return () => {
-      isOver = true;
-      clearInterval(timer);
-    };
-  }, [object.metadata.uid, list, at]);
+  const latest = useRef(object);
+  latest.current = object;
+  useEffect(
+    () =>
+      poll(async (signal) => {
+        const self: Place = { kind, label: kind.kind, object: latest.current };
+        const failures: string[] = [];
+        const report = (error: unknown) => void failures.push(errorMessage(error));
+        const children = async (places: readonly Place[]) =>
+          (await childrenOf(places, list).catch(report)) ?? [];
+
+        const [up, down] = await Promise.all([ownersOf(self.object, list, report), children([self])]);
+        const grandchildren = await children(down);
+        if (signal.aborted) return undefined;
+        setFailure(failures[0]);
+        setColumns([...up, [self], down, grandchildren].filter((column) => column.length > 0));
+        return REFRESH_MS;
+      }),
+    [object.metadata.uid, list, at],
+  );
   if (columns.length < 2 && failure === undefined) return null;
   return (
     <section class="card block">
       <h2>Owners and dependents</h2>
       {failure !== undefined && <p class="quiet">Some could not be read: {failure}</p>}
       <div class="chain">
-        {columns.map((column) => (
-          <ul key={column[0]?.object.metadata.uid}>
-            {column.slice(0, CHILDREN_MAX).map((place) => (
-              <li key={place.object.metadata.uid}>
-                <PlaceLink place={place} isHere={place.object.metadata.uid === object.metadata.uid} />
-              </li>
-            ))}
-            {column.length > CHILDREN_MAX && <li class="quiet">and {column.length - CHILDREN_MAX} more</li>}
-          </ul>
+        {columns.map((column, index) => (
+          <Column key={index} places={column} uid={object.metadata.uid} />
         ))}
       </div>
     </section>
   );
 }
 
+function Column({ places, uid }: { places: readonly Place[]; uid: string | undefined }) {
+  const [shown, more] = useShowMore(places, CHILDREN_AT_ONCE, 'objects');
+  return (
+    <ul>
+      {shown.map((place) => (
+        <li key={place.object.metadata.uid}>
+          <PlaceLink place={place} isHere={place.object.metadata.uid === uid} />
+        </li>
+      ))}
+      {more && <li>{more}</li>}
+    </ul>
+  );
+}
+
 function PlaceLink({ place: { kind, label, object }, isHere }: { place: Place; isHere: boolean }) {
   const { name, namespace } = object.metadata;
-  const tone = kind?.resource === 'pods' ? podState(object).tone : undefined;
+  const tone = kind !== undefined && idOf(kind) === 'pods' ? podState(object).tone : undefined;
   const text = (
     <>
       <small>
@@ -113,22 +123,30 @@ async function ownersOf(
         : await readShown<KubeObject>(
             objectPath(kind, kind.namespaced ? namespace : undefined, owner.name),
           ).catch(report);
-    columns.unshift([{ kind: found && kind, label: owner.kind, object: found ?? { metadata: owner } }]);
-    if (found === undefined) break;
-    current = found;
+    // Another object of the same name is not the owner.
+    const real = found?.metadata.uid === owner.uid ? found : undefined;
+    columns.unshift([{ kind: real && kind, label: owner.kind, object: real ?? { metadata: owner } }]);
+    if (real === undefined) break;
+    current = real;
   }
   return columns;
 }
 
-async function childrenOf({ kind, object }: Place, list: readonly Kind[]): Promise<Place[]> {
-  const { uid, namespace } = object.metadata;
-  const found = (CHILDREN[kind?.resource ?? ''] ?? []).flatMap((resource) =>
-    list.filter((each) => each.resource === resource),
-  );
+/** Returns the dependents of objects that have the same kind and namespace. */
+async function childrenOf(places: readonly Place[], list: readonly Kind[]): Promise<Place[]> {
+  const [first] = places;
+  if (first?.kind === undefined) return [];
+  const { namespace } = first.object.metadata;
+  const uids = new Set(places.map(({ object }) => object.metadata.uid));
+  const wanted = (fieldOf(CHILDREN, idOf(first.kind)) ?? []) as readonly string[];
+  const found = wanted.flatMap((id) => list.filter((each) => idOf(each) === id));
+
   const lists = await Promise.all(
     found.map(async (child) => {
       const items = await listAt<KubeObject>(collectionPath(child, namespace), moment.value);
-      const own = items.filter(({ metadata }) => metadata.ownerReferences?.some((each) => each.uid === uid));
+      const own = items.filter(({ metadata }) =>
+        metadata.ownerReferences?.some((each) => uids.has(each.uid)),
+      );
       return own.map((each): Place => ({ kind: child, label: child.kind, object: each }));
     }),
   );

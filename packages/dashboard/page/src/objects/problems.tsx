@@ -4,9 +4,10 @@ import { useDiagnosis } from '../api/use-diagnosis.ts';
 import { link } from '../shell/route.ts';
 import { Evidence, NextStep } from './evidence.tsx';
 import { objectParts } from './kinds.ts';
+import { useShowMore } from '../shell/show-more.tsx';
 
-const PROBLEMS_MAX = 20;
-const AFFECTED_MAX = 6;
+const PROBLEMS_AT_ONCE = 20;
+const AFFECTED_AT_ONCE = 6;
 
 /** Lists what `kubelab why` finds in a namespace, or in the whole cluster. */
 export function Problems({ namespace }: { namespace?: string }) {
@@ -14,6 +15,11 @@ export function Problems({ namespace }: { namespace?: string }) {
     (await import('./live-questions.ts')).scan(read, namespace, nowMs, readText),
   );
   const { problems = [], warnings = [], details = [], unread = [] } = found ?? {};
+  const all = [...problems, ...warnings].map((each, index) => ({
+    ...each,
+    isPossible: index >= problems.length,
+  }));
+  const [shown, more] = useShowMore(all, PROBLEMS_AT_ONCE, 'problems');
   return (
     <section class="problems" aria-label="Problems">
       <h2 class="label">Problems</h2>
@@ -22,17 +28,10 @@ export function Problems({ namespace }: { namespace?: string }) {
           ? (found?.summary ?? 'Examining …')
           : `The cluster could not be examined: ${error}`}
       </p>
-      {problems.slice(0, PROBLEMS_MAX).map((each) => (
-        <Problem key={`${hrefOf(each.subject)} ${each.explanation.cause}`} {...each} />
+      {shown.map((each) => (
+        <Problem key={`${each.isPossible} ${hrefOf(each.subject)} ${each.explanation.cause}`} {...each} />
       ))}
-      {problems.length > PROBLEMS_MAX && (
-        <p class="quiet">
-          <code>kubelab why -A</code> also lists the other {problems.length - PROBLEMS_MAX}.
-        </p>
-      )}
-      {warnings.slice(0, PROBLEMS_MAX).map((each) => (
-        <Problem key={`? ${hrefOf(each.subject)} ${each.explanation.cause}`} {...each} isPossible />
-      ))}
+      {more}
       {details.length > 0 && (
         <details>
           <summary>What was checked</summary>
@@ -49,7 +48,8 @@ export function Problems({ namespace }: { namespace?: string }) {
   );
 }
 
-function Problem({ subject, explanation, affected, isPossible }: ScanFinding & { isPossible?: boolean }) {
+function Problem({ subject, explanation, affected, isPossible }: ScanFinding & { isPossible: boolean }) {
+  const [others, more] = useShowMore(affected, AFFECTED_AT_ONCE, 'objects');
   return (
     <details class="card problem">
       <summary>
@@ -60,13 +60,13 @@ function Problem({ subject, explanation, affected, isPossible }: ScanFinding & {
       <NextStep {...explanation} />
       <p>
         <b>Affects:</b>{' '}
-        {[subject, ...affected.slice(0, AFFECTED_MAX)].map((each) => (
+        {[subject, ...others].map((each) => (
           <a key={hrefOf(each)} class="tag" href={hrefOf(each)}>
             {titleOf(each)}
           </a>
         ))}
-        {affected.length > AFFECTED_MAX && `and ${affected.length - AFFECTED_MAX} more`}
       </p>
+      {more}
     </details>
   );
 }

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { useStore } from '../api/store.ts';
 import { useDiagnosis } from '../api/use-diagnosis.ts';
+import { Command, commandLine } from '../shell/command.tsx';
 import { link, route } from '../shell/route.ts';
 import { Evidence, NextStep } from './evidence.tsx';
 
@@ -41,6 +42,9 @@ export function RequestTab({ from }: Props) {
       </form>
       <p class="quiet">The path is predicted from the cluster's state. No request is sent.</p>
       {to !== '' && <Path from={from} to={to} />}
+      {to !== '' && (
+        <Command text={commandLine('kubelab', 'why', `pod/${from.name}`, '-n', from.namespace, '--to', to)} />
+      )}
     </section>
   );
 }

@@ -1,25 +1,48 @@
-import type { ContainerStatus } from '@kubelab/api';
 import type { Terminal as Xterm } from '@xterm/xterm';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { plainText } from '@kubelab/inspect/plain-text';
+import { containersOf, defaultContainerOf, type PodContainer } from '../../../src/core/containers.ts';
 import { source } from '../api/source.ts';
+import { useCan } from '../api/use-can.ts';
 import { Button } from '../shell/button.tsx';
+import { Command } from '../shell/command.tsx';
 import type { AnyObject } from './kinds.ts';
+import { styleNonce } from './style-nonce.ts';
+import { actionOn, kubectl, type Target } from './target.ts';
+import { useRestOfScreen } from './use-rest-of-screen.ts';
 
 /** Starts a shell in a container: bash, or sh if the image has no bash. */
 const SHELL = ['sh', '-c', 'command -v bash >/dev/null 2>&1 && exec bash || exec sh'];
 
-export function Terminal({ pod }: { pod: AnyObject }) {
-  const { namespace = '', name } = pod.metadata;
-  const containers = ((pod.spec?.containers ?? []) as readonly { readonly name: string }[]).map(
-    (each) => each.name,
+interface Props {
+  readonly target: Target;
+  readonly pod: AnyObject;
+}
+
+export function Terminal(props: Props) {
+  // The API server requires both verbs for a WebSocket.
+  const mayGet = useCan(actionOn(props.target, 'get', 'exec'));
+  const mayCreate = useCan(actionOn(props.target, 'create', 'exec'));
+  const mayExec = mayGet && mayCreate;
+  if (mayExec === undefined) return <p class="quiet">Loading …</p>;
+  if (mayExec) return <Shell {...props} />;
+  return (
+    <p class="notice">
+      You may not open a terminal in this pod. That needs the permission to get and create pods/exec.
+    </p>
   );
-  const [container, setContainer] = useState(containers[0] ?? '');
+}
+
+function Shell({ target, pod }: Props) {
+  const { namespace = '', name } = pod.metadata;
+  const containers = containersOf(pod);
+  const [container, setContainer] = useState(defaultContainerOf(pod)?.name ?? '');
   const [round, setRound] = useState(0);
   const [opened, setOpened] = useState('');
   const [end, setEnd] = useState<string | undefined>();
-  const box = useRef<HTMLDivElement>(null);
-  const wait = whyToWait(pod, container);
+  const box = useRestOfScreen();
+  const wait = whyToWait(containers.find((each) => each.name === container));
   const wanted = `${round} ${namespace}/${name}/${container}`;
   // Keep the terminal open after its container has exited, so that the text stays readable.
   const isOpen = opened === wanted;
@@ -31,7 +54,10 @@ export function Terminal({ pod }: { pod: AnyObject }) {
     const element = box.current;
     if (element === null || !isOpen) return undefined;
     const opening = openTerminal(element, execPath(namespace, name, container), setEnd);
-    return () => void opening.then(({ close }) => close());
+    const opened = opening.catch((error: unknown) =>
+      setEnd(`The terminal could not be loaded: ${errorMessage(error)}`),
+    );
+    return () => void opened.then((terminal) => terminal?.close());
   }, [wanted, isOpen]);
   return (
     <div class="terminal">
@@ -43,7 +69,10 @@ export function Terminal({ pod }: { pod: AnyObject }) {
             onChange={(event) => setContainer(event.currentTarget.value)}
           >
             {containers.map((each) => (
-              <option key={each}>{each}</option>
+              <option key={each.name} value={each.name} selected={each.name === container}>
+                {each.name}
+                {each.role && ` (${each.role})`}
+              </option>
             ))}
           </select>
         )}
@@ -54,6 +83,16 @@ export function Terminal({ pod }: { pod: AnyObject }) {
             <Button onClick={() => setRound(round + 1)}>Open a new shell</Button>
           </>
         )}
+        <Command
+          text={kubectl(
+            target,
+            'exec',
+            '-it',
+            ...(containers.length > 1 ? ['-c', container] : []),
+            '--',
+            'sh',
+          )}
+        />
       </div>
       <div class="terminal-box" ref={box} />
     </div>
@@ -61,12 +100,10 @@ export function Terminal({ pod }: { pod: AnyObject }) {
 }
 
 /** Returns a message that explains why a shell cannot be opened, or undefined if the container is running. */
-function whyToWait({ status }: AnyObject, container: string): string | undefined {
-  const states = (status?.containerStatuses ?? []) as readonly ContainerStatus[];
-  const state = states.find(({ name }) => name === container)?.state;
-  if (state?.running !== undefined) return undefined;
-  if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return 'The pod has terminated.';
-  const reason = state?.waiting?.reason;
+function whyToWait(container: PodContainer | undefined): string | undefined {
+  if (container?.isRunning === true) return undefined;
+  if (container?.isFinished === true) return 'The container has terminated.';
+  const reason = container?.waitingReason;
   return `The shell opens once the container is running${reason === undefined ? '' : ` (${plainText(reason, 100)})`}.`;
 }
 
@@ -124,11 +161,10 @@ export async function openTerminal(
  * only allows with the nonce.
  */
 function withStyleNonce(act: () => void): void {
-  const nonce = document.querySelector<HTMLMetaElement>('meta[name=style-nonce]')?.content ?? '';
   const create = document.createElement.bind(document);
   document.createElement = (name: string, options?: ElementCreationOptions) => {
     const element = create(name, options);
-    if (name === 'style') element.nonce = nonce;
+    if (name === 'style') element.nonce = styleNonce();
     return element;
   };
   try {

@@ -1,10 +1,11 @@
 import { quantityValue } from '@kubelab/api/quantity';
-import { errorMessage } from '@kubelab/component-base/errors';
+import { errorMessage, harmless } from '@kubelab/component-base/errors';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type UPlot from 'uplot';
 import { ApiError, kube } from '../api/http.ts';
 import { poll } from '../api/poll.ts';
-import type { AnyObject, Kind } from './kinds.ts';
+import { Command, commandLine } from '../shell/command.tsx';
+import type { Target } from './target.ts';
 
 interface Metrics {
   readonly usage?: Usage;
@@ -23,8 +24,7 @@ const SPAN_SECONDS_MIN = 120;
 const HEIGHT_PX = 180;
 
 /** CPU and memory charts. They start empty when the view is opened, because the metrics API has no history. */
-export function Usage({ kind, object }: { kind: Kind; object: AnyObject }) {
-  const { namespace, name } = object.metadata;
+export function Usage({ target: { kind, namespace, name } }: { readonly target: Target }) {
   const path =
     kind.resource === 'nodes'
       ? `/apis/metrics.k8s.io/v1beta1/nodes/${name}`
@@ -58,13 +58,19 @@ export function Usage({ kind, object }: { kind: Kind; object: AnyObject }) {
         });
       } catch (error) {
         const isMissing = error instanceof ApiError && error.code === 404;
-        setProblem(isMissing ? 'No metrics are available yet.' : errorMessage(error));
+        const prefix =
+          error instanceof ApiError && error.code === 403 ? 'You may not read these metrics. ' : '';
+        setProblem(isMissing ? 'No metrics are available yet.' : prefix + errorMessage(error));
+        setNow({ cpu: '', memory: '' });
       }
       return POLL_MS;
     });
     return () => {
       stop();
-      void curves.then((both) => both.forEach(({ close }) => close()));
+      curves.then(
+        (both) => both.forEach(({ close }) => close()),
+        harmless('the view has shown the error, and has no chart to close'),
+      );
     };
   }, [path]);
   return (
@@ -82,6 +88,7 @@ export function Usage({ kind, object }: { kind: Kind; object: AnyObject }) {
         </h2>
         <div ref={memory} />
       </section>
+      <Command text={commandLine('kubectl', 'top', kind.singularName, name, namespace && '-n', namespace)} />
     </div>
   );
 }

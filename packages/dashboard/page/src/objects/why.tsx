@@ -8,40 +8,53 @@ import {
   QUESTIONS_PATH,
   rulesOf,
 } from '@kubelab/inspect/placement';
+import { fieldOf } from '@kubelab/inspect/recording';
 import { ApiError, kube, mergePatch } from '../api/http.ts';
+import { poll } from '../api/poll.ts';
 import { source } from '../api/source.ts';
+import { useCan } from '../api/use-can.ts';
 import type { AnyObject } from './kinds.ts';
+
+const RETRY_MS = 2000;
+const NO_SCORES =
+  'The scheduler has no scores for this pod. It keeps its last 1,000 decisions, and loses them when it restarts.';
+const NOT_RECORDED = 'The recording has no scheduler scores for this pod.';
+const FORBIDDEN =
+  "You may not see the scheduler's scores. That needs the permission to get and patch the ConfigMap kube-scheduler in kube-system.";
 
 /** Renders the scheduler's placement table for a pod: each node's scores, or the filter that rejected the node. */
 export function Why({ pod }: { pod: AnyObject }) {
   const { namespace = '', name } = pod.metadata;
-  const nodeName = typeof pod.spec?.nodeName === 'string' ? pod.spec.nodeName : '';
-  const [table, setTable] = useState<PlacementTable | undefined>();
-  const [note, setNote] = useState("Loading the scheduler's scores …");
+  const nodeName = fieldOf(pod.spec, 'nodeName');
+  const mayAsk = useCan({ verb: 'patch', resource: 'configmaps', ...QUESTIONS_PATH });
+  const [answer, setAnswer] = useState<PlacementTable | string>("Loading the scheduler's scores …");
   useEffect(() => {
-    const id = [...crypto.getRandomValues(new Uint8Array(6))]
-      .map((byte) => byte.toString(16).padStart(2, '0'))
-      .join('');
-    const key = `${namespace}/${name}`;
-    const recorded = source.replay?.recording.placements;
-    if (recorded !== undefined) {
-      setTable(recorded.find((each) => each.pod === key));
-      setNote('The recording has no scheduler scores for this pod.');
-      return;
-    }
-    askPlacement(board, key, id).then(
-      (found) => {
-        setTable(found);
-        setNote(
-          found === undefined
-            ? 'The scheduler has no scores for this pod. It keeps its last 1,000 decisions, and loses them when it restarts.'
-            : '',
-        );
-      },
-      (error: unknown) => setNote(errorMessage(error)),
-    );
-  }, [namespace, name, nodeName]);
-  if (table === undefined) return <p class="notice">{note}</p>;
+    if (mayAsk !== true) return undefined;
+    return poll(async (signal) => {
+      const id = [...crypto.getRandomValues(new Uint8Array(6))]
+        .map((byte) => byte.toString(16).padStart(2, '0'))
+        .join('');
+      try {
+        const found = await askPlacement(board, `${namespace}/${name}`, id);
+        if (!signal.aborted) setAnswer(found ?? NO_SCORES);
+        return undefined;
+      } catch (error) {
+        if (!signal.aborted) setAnswer(`The scores could not be read: ${errorMessage(error)}`);
+        return error instanceof ApiError && error.isTemporary ? RETRY_MS : undefined;
+      }
+    });
+  }, [nodeName, mayAsk]);
+
+  const recorded = source.replay?.recording.placements;
+  const table =
+    recorded !== undefined
+      ? (recorded.find((each) => each.pod === `${namespace}/${name}`) ?? NOT_RECORDED)
+      : mayAsk === false
+        ? FORBIDDEN
+        : answer;
+  if (typeof table === 'string') return <p class="notice">{table}</p>;
+
+  const fitCount = table.nodes.filter(({ refusedBy }) => refusedBy.length === 0).length;
   const rules = rulesOf(table.nodes);
   const most = Math.max(1, ...table.nodes.map(({ total }) => total ?? 0));
   return (
@@ -49,7 +62,7 @@ export function Why({ pod }: { pod: AnyObject }) {
       <p class="why-head">
         {table.node === undefined
           ? 'The pod is waiting for a node.'
-          : `The pod was scheduled to ${table.node}, which had the highest score.`}
+          : `The pod was scheduled to ${table.node}, which ${fitCount === 1 ? 'was the only node that fit' : 'had the highest score'}.`}
       </p>
       {table.advice.map((sentence) => (
         <p key={sentence} class="notice">
@@ -70,7 +83,13 @@ export function Why({ pod }: { pod: AnyObject }) {
           </thead>
           <tbody>
             {table.nodes.map((row) => (
-              <WhyRow key={row.name} row={row} rules={rules} most={most} isChosen={row.name === table.node} />
+              <WhyRow
+                key={row.name}
+                row={fitCount === 1 ? { ...row, total: undefined } : row}
+                rules={rules}
+                most={most}
+                isChosen={row.name === table.node}
+              />
             ))}
           </tbody>
         </table>

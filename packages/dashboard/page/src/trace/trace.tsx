@@ -17,10 +17,11 @@ import { askJson } from '../api/http.ts';
 import { moment } from '../api/moment.ts';
 import { poll } from '../api/poll.ts';
 import { useStore } from '../api/store.ts';
+import { useShowMore } from '../shell/show-more.tsx';
 import { link, route } from '../shell/route.ts';
 
 const POLL_MS = 2000;
-const ROWS_MAX = 1500;
+const ROWS_AT_ONCE = 1500;
 const TICKS = [0, 0.25, 0.5, 0.75];
 
 /** Renders a waterfall chart of the effects of an object's last change. */
@@ -39,7 +40,7 @@ export function TraceTab({ subject }: { readonly subject: TraceSubject }) {
     <section class="card block trace">
       {error !== undefined && <p class="notice is-bad">{error}</p>}
       {data === undefined && error === undefined && <p class="quiet">Loading …</p>}
-      {data !== undefined && trace === undefined && (
+      {data?.missing.length === 0 && trace === undefined && (
         <p class="quiet">No API server has this write in its trace buffer.</p>
       )}
       {trace !== undefined && (trace.isKnown || trace.spans.length > 1) && (
@@ -58,6 +59,7 @@ function Waterfall({ trace, isChosen }: { readonly trace: Trace; readonly isChos
   const [hasPhases, setHasPhases] = useState(false);
   const { parts } = useStore(route);
   const rows = useMemo(() => rowsOf(trace, hasPhases), [trace, hasPhases]);
+  const [shown, more] = useShowMore(rows, ROWS_AT_ONCE, 'steps');
   const extent = extentOf(trace);
   const follow = (revision?: number) => link(parts, { tab: 'trace', revision: revision?.toString() });
   return (
@@ -85,13 +87,11 @@ function Waterfall({ trace, isChosen }: { readonly trace: Trace; readonly isChos
             ))}
           </span>
         </li>
-        {rows.slice(0, ROWS_MAX).map((row) => (
+        {shown.map((row) => (
           <Line key={`${row.span.id} ${row.branches === ''}`} row={row} extent={extent} follow={follow} />
         ))}
       </ol>
-      {rows.length > ROWS_MAX && (
-        <p class="quiet trace-note">Run “kubelab trace” to see the other {rows.length - ROWS_MAX} steps.</p>
-      )}
+      {more}
     </>
   );
 }

@@ -1,6 +1,6 @@
 export { answerFrom, refusal } from './answer.ts';
 export { Cleaner } from './clean.ts';
-export { deltaOf, type Fields, isFields, withDelta } from './delta.ts';
+export { deltaOf, fieldOf, type Fields, isFields, withDelta } from './delta.ts';
 export { differences, pathText } from './differences.ts';
 export * from './format.ts';
 export { Replay } from './replay.ts';

@@ -94,7 +94,7 @@ export function buildTrace(
     spans: inOrderOfTime(spans),
     notes: [
       ...missing,
-      ...notesOf(root, [...members.values()], writes),
+      ...notesOf(root, [...members.values()], writes, missing.length === 0),
       ...deletionNotes(root, subject, writes, resets),
     ],
   };
@@ -212,7 +212,7 @@ function inOrderOfTime(spans: readonly Span[]): Span[] {
     .toSorted((a, b) => a.startMs - b.startMs);
 }
 
-function notesOf(root: Write, members: readonly Write[], writes: Writes): string[] {
+function notesOf(root: Write, members: readonly Write[], writes: Writes, isComplete: boolean): string[] {
   const notes: string[] = [];
   const why =
     'An API server keeps only its newest steps, loses them when it restarts, ' +
@@ -225,7 +225,8 @@ function notesOf(root: Write, members: readonly Write[], writes: Writes): string
     );
   else if (root.verb === UNKNOWN)
     notes.push(
-      `The last change of ${objectWords(root)}, at revision ${root.revision} or before, is not in any API server's trace buffer. ${why}.`,
+      `The last change of ${objectWords(root)}, at revision ${root.revision} or before, is not ` +
+        (isComplete ? `in any API server's trace buffer. ${why}.` : 'among the steps that could be read.'),
     );
   const uids = new Set(members.map(({ uid }) => uid));
   const unknown = writes.all.filter(

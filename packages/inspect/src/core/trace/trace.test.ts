@@ -167,6 +167,19 @@ test('a change that is no longer in the history is reported as missing, not repl
   assert.match(known.notes.join(), /Some later writes of these objects are missing/);
 });
 
+test('a change is not said to be in no trace buffer if a buffer could not be read', () => {
+  const missing = ['apiserver-1 does not let this user get the traces.'];
+  const metadata = { uid: 'deployment/web', resourceVersion: '22', generation: 2 };
+  const trace = buildTrace(
+    { steps: [], missing, cursor: '' },
+    { ...subjectOf('deployment/web'), metadata },
+    {},
+  );
+
+  assert.equal(trace?.notes[0], missing[0]);
+  assert.match(trace?.notes[1] ?? '', /is not among the steps that could be read\.$/);
+});
+
 test("a trace infers the cause of an operator's write, but never of a user's write", () => {
   const operator = { user: 'system:serviceaccount:ops:sites', agent: 'manager' };
   const sent = (revision: number) =>
