@@ -1,3 +1,4 @@
+import { errorMessage } from '@kubelab/component-base';
 import type { Browser, Page } from 'playwright-core';
 import { findBrowser, launchBrowser, openPage } from '../../tests/support/browser.ts';
 import type { TestLab } from '../../tests/support/lab.ts';
@@ -14,6 +15,7 @@ const WAIT_MS = 300_000;
 const TARGET_MS = { view: 1000, click: 100 };
 
 const exists = (selector: string) => `document.querySelector(${JSON.stringify(selector)}) !== null`;
+const press = (selector: string) => `document.querySelector(${JSON.stringify(selector)}).click()`;
 const says = (selector: string, text: string) =>
   `document.querySelector(${JSON.stringify(selector)})?.textContent.includes(${JSON.stringify(text)})`;
 
@@ -101,14 +103,15 @@ async function longLog(context: BenchContext, browser: Browser): Promise<Row[]> 
   await lab.kubectlOk(['wait', '--for=condition=Ready', 'pod/noisy', '--timeout=120s']);
 
   await using page = await open(browser, lab);
-  return [
-    await view(
-      page,
-      what,
-      'objects/-/v1/pods/default/noisy?tab=logs',
-      says('.logs', `request ${LOG_LINES} `),
-    ),
-  ];
+  const route = 'objects/-/v1/pods/default/noisy?tab=logs';
+  const newest = await view(page, `${what}, at its end`, route, says('.logs', `request ${LOG_LINES} `));
+  const whole = await rowOf('view', `${what}, with all earlier lines`, async () => {
+    await page.reload();
+    await page.click('.log-start button');
+    await page.waitForSelector('.log-start:has-text("20,000") [aria-busy=false]');
+    return timeClick(page, '.log-start button', says('.log-box pre', 'request 1 '));
+  });
+  return [newest, whole];
 }
 
 async function open(browser: Browser, lab: TestLab): Promise<Page> {
@@ -118,7 +121,7 @@ async function open(browser: Browser, lab: TestLab): Promise<Page> {
 /** Returns a script that resolves with the page's time after the first frame that shows `condition`. */
 function painted(condition: string): string {
   return `new Promise((done, fail) => {
-    setTimeout(() => fail(new Error(${JSON.stringify(`never true: ${condition}`)})), 60000);
+    setTimeout(() => fail(new Error(${JSON.stringify(`never true: ${condition}`)})), 30000);
     const look = () => requestAnimationFrame(() => (${condition} ? setTimeout(() => done(performance.now())) : look()));
     look();
   })`;
@@ -137,14 +140,8 @@ async function view(page: Page, what: string, route: string, condition: string):
 
 /** `undo` selects what to click in order to return to the state before. */
 function click(page: Page, what: string, target: string, condition: string, undo: string): Promise<Row> {
-  const press = (selector: string) => `document.querySelector(${JSON.stringify(selector)}).click()`;
   return rowOf('click', what, async () => {
-    await page.waitForSelector(target, { state: 'attached' });
-    const ms = await page.evaluate<number>(`(async () => {
-      const startMs = performance.now();
-      ${press(target)};
-      return (await ${painted(condition)}) - startMs;
-    })()`);
+    const ms = await timeClick(page, target, condition);
     await page.waitForTimeout(500);
     await page.evaluate(press(undo));
     await page.waitForTimeout(500);
@@ -152,8 +149,21 @@ function click(page: Page, what: string, target: string, condition: string, undo
   });
 }
 
+async function timeClick(page: Page, target: string, condition: string): Promise<number> {
+  await page.waitForSelector(target, { state: 'attached' });
+  return page.evaluate<number>(`(async () => {
+    const startMs = performance.now();
+    ${press(target)};
+    return (await ${painted(condition)}) - startMs;
+  })()`);
+}
+
 async function rowOf(type: 'view' | 'click', what: string, sample: () => Promise<number>): Promise<Row> {
   const samples: number[] = [];
-  for (let round = 0; round < ROUNDS; round++) samples.push(await sample());
+  try {
+    for (let round = 0; round < ROUNDS; round++) samples.push(await sample());
+  } catch (error) {
+    return { what: `${type}: ${what}`, unit: 'ms', failed: errorMessage(error).split('\n')[0] ?? '' };
+  }
   return { what: `${type}: ${what}`, unit: 'ms', value: median(samples), atMost: TARGET_MS[type], samples };
 }

@@ -8,15 +8,17 @@ import { followLab } from '../api/lab.ts';
 import { session } from '../api/session.ts';
 import { useStore } from '../api/store.ts';
 import { BoardPage } from '../board/board-page.tsx';
-import { ObjectsPage } from '../objects/objects-page.tsx';
 import { StorePage } from '../store-page/store-page.tsx';
 import { Boundary } from './boundary.tsx';
 import { Button } from './button.tsx';
 import { Confirmation } from './dialog.tsx';
 import { Notices } from './notices.tsx';
+import { onDemand } from './on-demand.tsx';
 import { link, route } from './route.ts';
 import { toggleTheme } from './theme.ts';
 import icon from '../icon.svg';
+
+const WithObjects = onDemand('This view', () => import('../objects/objects-page.tsx'));
 
 const TABS = [
   ['board', 'Board'],
@@ -95,7 +97,7 @@ function Shell({ tabs = [], otherView, corner, side, notice, timeBar }: Parts) {
         {notice}
         <Boundary key={here}>
           {here === 'objects' ? (
-            <ObjectsPage />
+            <WithObjects>{({ ObjectsPage }) => <ObjectsPage />}</WithObjects>
           ) : here === 'store' ? (
             <StorePage />
           ) : otherView !== undefined && here !== 'board' ? (
