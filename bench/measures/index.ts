@@ -17,6 +17,7 @@ import { pull } from './pull.ts';
 import { ready } from './ready.ts';
 import { record } from './record.ts';
 import { reset } from './reset.ts';
+import { restart } from './restart.ts';
 import { services } from './services.ts';
 import { shapes } from './shapes.ts';
 import { apps, thousand } from './thousand.ts';
@@ -42,6 +43,7 @@ export const measures: readonly Measure[] = [
   pull,
   lesson,
   reset,
+  restart,
   crashtest,
   services,
   record,

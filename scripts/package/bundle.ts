@@ -85,7 +85,10 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
   await writeFile(join(target, 'precompile.js'), `${loaderFor(options)}.precompile();\n`);
   for (const file of output) {
     if (file.type === 'chunk' && file.isEntry && Object.hasOwn(programs, file.name))
-      await writeFile(join(target, `${file.name}.js`), entryFile(basename(file.fileName), options));
+      await writeFile(
+        join(target, `${file.name}.js`),
+        entryFile(file.name, basename(file.fileName), options),
+      );
   }
 }
 
@@ -105,8 +108,10 @@ function isPackage(id: string): boolean {
 }
 
 /** The `kubelab` command also imports an entry file, to run a component in its own process. */
-function entryFile(module: string, options: BundleOptions): string {
-  return `exports.main = ${loaderFor(options)}.load(${JSON.stringify(module)}).main;
+function entryFile(program: string, module: string, options: BundleOptions): string {
+  const source = options.withPackages && COMPONENTS.includes(program) && relative(ROOT, sourceOf(program));
+  const fromSources = `require('./loader.js').runFromSources(__dirname, '${program}', ${JSON.stringify(source)})`;
+  return `${source ? `if (require.main === module && ${fromSources}) return;\n` : ''}exports.main = ${loaderFor(options)}.load(${JSON.stringify(module)}).main;
 if (require.main === module) require('./loader.js').run(exports.main);
 `;
 }

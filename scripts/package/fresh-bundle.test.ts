@@ -12,12 +12,14 @@ const FILES = [
   'packages/cli/package.json',
   'packages/cli/src/main.ts',
   'packages/cli/src/deep/table.json',
+  'packages/dns/src/main.ts',
   'scripts/package/bundle.ts',
   'older.ts',
 ];
 
 const CHANGES: Readonly<Record<string, (at: (path: string) => string) => void>> = {
   'an edit': (at) => fs.appendFileSync(at('packages/cli/src/deep/table.json'), ' '),
+  'an edit of a component': (at) => fs.appendFileSync(at('packages/dns/src/main.ts'), ' '),
   'a deletion': (at) => fs.rmSync(at('packages/cli/src/deep/table.json')),
   'a file is replaced by an older one': (at) => fs.renameSync(at('older.ts'), at('packages/cli/src/main.ts')),
   'an edit that keeps the modification time': (at) => fs.utimesSync(at('scripts/package/bundle.ts'), 1, 1),
@@ -37,14 +39,25 @@ for (const [name, change] of Object.entries(CHANGES)) {
     };
     for (const path of FILES) write(path, '');
     // This fake Node.js only prints the file that it was asked to run.
-    write('node_modules/.bin/node', '#!/bin/sh\nfor last; do :; done; printf %s "${last##*/}"');
+    write(
+      'node_modules/.bin/node',
+      '#!/bin/sh\nfor word; do case $word in */*) printf %s "${word##*/}" ;; esac; done',
+    );
     write('kubelab', fs.readFileSync(join(import.meta.dirname, '../../kubelab'), 'utf8'));
     const checkedMs = write('.cache/members/current/checked', `${root}\n`);
-    const started = (env = {}) =>
-      execFileSync('sh', [at('kubelab')], { env: { PATH: process.env['PATH'], ...env }, encoding: 'utf8' });
+    const started = (env = {}, ...words: string[]) =>
+      execFileSync('sh', [at('kubelab'), ...words], {
+        env: { PATH: process.env['PATH'], ...env },
+        encoding: 'utf8',
+      });
     assert.deepEqual([started(), started({ KUBELAB_SOURCES: '1' })], ['kubelab.js', 'main.ts']);
     await eventually('the file system clock has advanced', () => write('clock', 'tick') > checkedMs);
     change(at);
     assert.equal(started(), 'main.ts');
+
+    // "restart" stays quick, unless its own code may have changed.
+    const isQuick = name === 'an edit of a component';
+    assert.equal(started({}, 'restart'), isQuick ? 'kubelab.js' : 'main.ts');
+    assert.equal(fs.existsSync(at('.cache/members/current/edited')), isQuick);
   });
 }

@@ -32,6 +32,7 @@ const CALLS: Readonly<Record<string, readonly string[]>> = {
   reconnect: ['reconnect minikube-m02'],
   stop: ['stop'],
   start: ['start'],
+  restart: ['restart scheduler'],
   token: ['token create'],
   remove: ['remove minikube-m02'],
   save: ['save one --yes'],
@@ -42,7 +43,7 @@ const CALLS: Readonly<Record<string, readonly string[]>> = {
 };
 /** These write nothing to an existing lab's folder, or only run another program. */
 const OTHERS =
-  'cache completion cp crashtest crictl docker doctor envtest evict helm join kind labs learn load open restore shell ssh version';
+  'cache completion cp crashtest crictl debug docker doctor envtest evict helm join kind labs learn load open restore shell ssh version';
 /** The command is killed at these steps, which `interrupt.cjs` counts. */
 const STEPS = [1, 2, 3, 4, 6, 9, 14, 25, 50];
 /** A tunnel runs until it is killed. */

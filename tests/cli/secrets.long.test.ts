@@ -209,8 +209,8 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
 
 /** The commands that only print, or only change a lab's own folder in ways that the steps above cover. */
 const OTHERS =
-  `cache completion crictl cut demo docker doctor evict helm join kill labs learn logs pause reconnect remove
-  resume saves ssh status trace version why`.split(/\s+/);
+  `cache completion crictl cut debug demo docker doctor evict helm join kill labs learn logs pause reconnect remove
+  restart resume saves ssh status trace version why`.split(/\s+/);
 
 const fromSecret = (name: string, secret: string) => ({
   name,

@@ -145,6 +145,8 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   kill: () => typed('lab kill scheduler-1', /killed/),
   stop: () => typed('lab stop scheduler-1', /stopped/),
   start: () => typed('lab start scheduler-1', /started/),
+  restart: () => typed('lab restart scheduler', /scheduler-1 restarted/),
+  debug: () => typed('lab debug scheduler-9; test $? = 2', /did you mean scheduler-1/),
   async cut() {
     // Cut off a member using the dashboard first, and then using the CLI. Both are tested because both write marker files for a member that
     // is cut off.

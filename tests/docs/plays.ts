@@ -7,9 +7,9 @@ export interface Play {
   /**
    * `usual`: the shared lab with containers, which has a Deployment `web`. `own`: the commands create their own lab with that driver.
    * `engine`: a small lab next to a Docker engine that has the image `web:1`. `none`: the commands need no lab, and run in a separate
-   * network namespace.
+   * network namespace. `edited`: `edit-steps.ts` runs the commands in a copy of the checkout, with the page's code.
    */
-  readonly lab: 'usual' | 'engine' | { readonly own: 'netns' | 'hollow' } | 'none';
+  readonly lab: 'usual' | 'engine' | 'edited' | { readonly own: 'netns' | 'hollow' } | 'none';
   /** Whether `up` defaults to one node, one etcd member and one API server, for doc pages that do not depend on the lab's size. */
   readonly isSmall?: true;
   /** The script starts at the command that matches `from`, and stops before the command that matches `until`. */
@@ -34,6 +34,7 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
   [/npm run test:long (tests\/)?sequences/, 'tests/sequences/generated.long.test.ts'],
   [/npm run test:long writes/, 'tests/writes/writes.long.test.ts'],
   [/\/tmp\/(kind\.conf|pods\.tar)/, 'tests/pods/pods.long.test.ts'],
+  [/^\.\/kubelab debug /, 'tests/support/edit-steps.ts'],
   [/^npm run mutate/, 'scripts/mutation/main.long.test.ts'],
   [/^npm run test:guest/, 'tests/guest/machine.guest.test.ts'],
   [/^npm install --save-dev/, 'tests/support/package.ts'],
@@ -69,7 +70,13 @@ const AVAILABLE = 'kubectl wait --for=condition=Available --timeout=2m';
 
 /** The command sequences to test. Those that use the shared lab run in this order. */
 export const PLAYS: readonly Play[] = [
-  { page: 'docs/how-kubernetes-works.md', lab: 'usual', after: './kubelab start node-2' },
+  {
+    page: 'docs/how-kubernetes-works.md',
+    lab: 'usual',
+    until: /restart scheduler/,
+    after: './kubelab start node-2',
+  },
+  { page: 'docs/how-kubernetes-works.md', lab: 'edited', from: /restart scheduler/ },
   { page: 'docs/troubleshooting.md', lab: 'usual' },
   { page: 'docs/demo.md', lab: 'usual', after: './kubelab demo --remove' },
   { page: 'docs/dashboard.md', lab: 'usual' },

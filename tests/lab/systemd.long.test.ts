@@ -181,7 +181,9 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     const { stderr } = await lab.kubelab(['start']);
     assert.match(stderr, /Last log lines of scheduler-1.*\n {2}Error: unknown flag: --fast/);
     assert.match(stderr, /scheduler-1 keeps exiting/);
-    assert.match(await lab.ok(['start', 'scheduler-1']), /^scheduler-1 is a static pod, which the kubelet/);
+    const single = await lab.kubelab(['start', 'scheduler-1'], SLOW);
+    assert.match(single.stderr, /scheduler-1 keeps exiting: Error: unknown flag: --fast/);
+    assert.match(await lab.ok(['status']), /scheduler-1 +crash-looping +last error: Error: unknown flag/);
     assert.equal(await ssh('node-1', 'find /var/log/containers -xtype l'), '', 'dangling links');
     const backOff = /"kube-scheduler\\" with CrashLoopBackOff.*Error syncing pod/;
     await eventually('the journal reports the crash loop', async () =>
@@ -233,7 +235,10 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     await lab.ok(['save', 'edited']);
     await ssh('node-2', 'systemctl disable kubelet && mv /usr/bin/kubelet /tmp');
     await lab.ok(['kill', 'node-2']);
-    await lab.ok(['start', 'node-2']);
+    assert.match(
+      (await lab.kubelab(['start', 'node-2'])).stderr,
+      /kubelet on node node-2 is stopped and disabled/,
+    );
     await whySays(/is stopped and disabled[^]*kubelab ssh node-2 --name \S+ -- journalctl -u kubelet/);
     assert.match((await lab.kubelab(['start'])).stderr, /The kubelet on node node-2 is stopped and disabled/);
     await ssh(

@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import type { Clock, ComponentOptions, Logger } from '@kubelab/component-base';
 import { ifMissing } from '@kubelab/component-base/errors';
 import { ownInterfaces } from '@kubelab/component-base/own-network';
@@ -10,7 +10,7 @@ import {
   writeDaemonConfig,
 } from '@kubelab/lab/folder';
 import { ownNodeAddresses } from '@kubelab/lab/plan';
-import { ProcessManager, spawnProcess } from '@kubelab/lab/processes';
+import { NODE_PID_FILE, ProcessManager, spawnProcess } from '@kubelab/lab/processes';
 import { kubelabCommand } from '@kubelab/lab/self';
 import {
   type ChildCommand,
@@ -53,6 +53,7 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     };
     // A hollow node shares the machine's environment, so it must not change any mounts, rules or settings.
     if (flags.runtime === 'hollow') return keep(kubeletCommand(flags, own));
+    if (!flags['prepare-only']) await restartOnHangup(manager, log);
     if (flags['registry-forward'] !== undefined && !flags['prepare-only'])
       onStop(await forwardRegistry(flags['registry-forward'], log));
     // The lookup is slow when the machine is offline, so the node does not wait for it.
@@ -111,6 +112,17 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     log.info('node processes started', { nodeIp: own.nodeIp, podCidr });
   },
 };
+
+/** On SIGHUP, restarts kubelab's processes but not the runtime, and then writes the pid file again as a reply. */
+async function restartOnHangup(manager: ProcessManager, log: Logger): Promise<void> {
+  const writePid = () => writeFile(NODE_PID_FILE, `${process.pid}\n`);
+  process.on('SIGHUP', () => {
+    Promise.all([manager.restart('kubelet'), manager.restart('node-helpers')])
+      .then(writePid)
+      .catch((err: unknown) => log.warn("could not restart the node's components", { err }));
+  });
+  await writePid();
+}
 
 /**
  * Returns the node's addresses. `listenIps` also includes the node's addresses on other container networks, because the engine may forward

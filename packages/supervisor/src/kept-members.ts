@@ -10,7 +10,14 @@ import {
   SUPERVISOR,
   withoutStandby,
 } from '@kubelab/lab/plan';
-import { ProcessManager, processSpec, recordPids, type Spawn, spawnProcess } from '@kubelab/lab/processes';
+import {
+  codeVersion,
+  ProcessManager,
+  processSpec,
+  recordPids,
+  type Spawn,
+  spawnProcess,
+} from '@kubelab/lab/processes';
 import { MemberHost } from './shared/member-host.ts';
 import { SharedProcesses } from './shared/shared-processes.ts';
 
@@ -30,6 +37,8 @@ export class KeptMembers {
   readonly manager: ProcessManager;
   /** Runs the members of a light lab in this process. */
   readonly host: MemberHost;
+  readonly #codeVersion = codeVersion();
+  #freshProcessCount = 0;
   #recorded = Promise.resolve();
   #isRecordDue = false;
   #lastState: LabState | undefined;
@@ -73,10 +82,13 @@ export class KeptMembers {
   /** Starts members with their settings from the current plan. */
   async start(names: readonly string[]): Promise<MemberPlan[]> {
     const { plan } = await this.#readState();
+    // A running process cannot load edited code, so members that share one move to a new one.
+    const isEdited = codeVersion() !== this.#codeVersion;
+    const process = isEdited ? `edited-${plan.name}-${++this.#freshProcessCount}` : undefined;
     return names.map((name) => {
       const member = findMember(plan, name);
       if (member === undefined) throw new Error(`no member "${name}"`);
-      this.manager.start(name, processSpec({ folder: this.folder, plan }, member));
+      this.manager.start(name, processSpec({ folder: this.folder, plan }, member, process));
       return member;
     });
   }

@@ -21,10 +21,11 @@ const POLL_MS = 50;
 export async function startIfInterrupted(
   folder: LabFolder,
   members: readonly MemberPlan[],
+  command: 'start' | 'restart' = 'start',
 ): Promise<Disposable | undefined> {
   if (members.length === 0 || (await activeFinisher(folder)) === process.pid) return undefined;
 
-  const start = [...THIS_COMMAND, 'start', '--name', folder.name, ...members.map(({ name }) => name)];
+  const start = [...THIS_COMMAND, command, '--name', folder.name, ...members.map(({ name }) => name)];
   const shell = spawn('/bin/sh', ['-c', 'read -r done || exec "$@"', 'kubelab-finisher', ...start], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],

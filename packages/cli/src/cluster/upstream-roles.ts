@@ -1,5 +1,5 @@
 import { ClusterRole, ClusterRoleBinding, ignoring, Role, RoleBinding } from '@kubelab/api';
-import { additionsToUpstream, uncovered } from '@kubelab/apiserver/lab-roles';
+import { type AddedBinding, additionsToUpstream, uncovered } from '@kubelab/apiserver/lab-roles';
 import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
 import { adminClient } from './clients.ts';
@@ -16,9 +16,14 @@ export async function addLabRoles(lab: OpenLab): Promise<void> {
     const waiting = error.message.match(/(?<=\[-\])\S+/g);
     throw waiting === null ? error : new Error(`kube-apiserver is waiting for ${waiting.join(', ')}`);
   });
+  await addRoles(lab, additionsToUpstream());
+}
+
+/** Creates roles and their bindings, and adds missing rules to the roles that exist. */
+export async function addRoles(lab: OpenLab, additions: readonly AddedBinding[]): Promise<void> {
   using client = await adminClient(lab);
   const unlessThere = (created: Promise<unknown>) => created.catch(ignoring('AlreadyExists'));
-  for (const { name, namespace, role = name, rules, subjects } of additionsToUpstream()) {
+  for (const { name, namespace, role = name, rules, subjects } of additions) {
     const metadata = namespace === undefined ? { name } : { name, namespace };
     const [roles, bindings] =
       namespace === undefined ? [ClusterRole, ClusterRoleBinding] : [Role, RoleBinding];

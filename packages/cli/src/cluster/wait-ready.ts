@@ -141,7 +141,7 @@ export async function rolesReady(waiter: Waiter): Promise<void> {
  * register.
  *
  * A node in `started` must have reported its status since `sinceMs`, because until then the API shows its old status. With systemd, a node
- * can be running without a kubelet, so every node must also have renewed its Lease since `sinceMs`.
+ * can be running without a kubelet, so every node must also have renewed its Lease since `sinceMs`. So must those in `only`.
  */
 export async function nodesReady(
   waiter: Waiter,
@@ -150,7 +150,7 @@ export async function nodesReady(
   only?: readonly MemberPlan[],
 ): Promise<string[]> {
   const { lab } = waiter;
-  const expected = expectedNodes(lab).filter((node) => only?.includes(node) ?? true);
+  const expected = expectedNodes(lab).filter((node) => only?.some(({ name }) => name === node.name) ?? true);
   const { hasSystemd, hasBuiltInCni } = describeLab(lab.plan);
   const assignsCidrs = runsControllers(lab.plan, 'nodeipam');
   const lacksPlugin = (node: Node | undefined) => lacksCniPlugin(node?.status?.conditions);
@@ -167,7 +167,7 @@ export async function nodesReady(
     withoutPlugin = nodes.filter(lacksPlugin).map(({ metadata }) => metadata.name);
 
     const ready = new Set(nodes.filter(hasReportedReady).map(({ metadata }) => metadata.name));
-    const alive = hasSystemd ? await renewedSince(lab, sinceMs) : ready;
+    const alive = hasSystemd || only !== undefined ? await renewedSince(lab, sinceMs) : ready;
     const missing = expected.filter(({ name }) => !ready.has(name) || !alive.has(name));
     waiter.failing.awaited = missing;
     if (missing.length === 0) return undefined;

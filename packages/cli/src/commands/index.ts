@@ -55,6 +55,7 @@ const GROUPS: Readonly<Record<string, CommandTable>> = {
     ...from(() => import('./trace.ts'), {
       trace: "show the effects of an object's last change, step by step",
     }),
+    ...from(() => import('./restart.ts'), { debug: 'run a component with a Node.js debugger' }),
     ...from(() => import('./record.ts'), { record: 'write the recent history of a lab to one HTML file' }),
     ...from(() => import('./export-logs.ts'), {
       'export-logs': 'write all logs, nodes, pods and events into a folder',
@@ -75,6 +76,9 @@ const GROUPS: Readonly<Record<string, CommandTable>> = {
     ...from(() => import('./start-stop.ts'), {
       start: 'start a node or component, or the whole lab',
       stop: 'stop a node or component, or the whole lab',
+    }),
+    ...from(() => import('./restart.ts'), {
+      restart: 'restart a component, with your edits in a checkout',
     }),
     ...from(() => import('./token.ts'), { token: 'manage the tokens with which nodes join the lab' }),
     ...from(() => import('./join.ts'), {

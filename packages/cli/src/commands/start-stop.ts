@@ -1,10 +1,11 @@
 import { openLab, requireMembers } from '@kubelab/lab';
-import { describeMember, listNames } from '@kubelab/lab/plan';
+import { listNames } from '@kubelab/lab/plan';
 import { expiryProblem } from '../cluster/certificate-expiry.ts';
 import { awaitFinisher } from '../cluster/finisher.ts';
 import { defineCommand } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
-import { startLab, startMembers } from '../operations/start.ts';
+import { startAndAwait } from '../operations/restart.ts';
+import { startLab } from '../operations/start.ts';
 import { stopLab, stopMembers } from '../operations/stop.ts';
 import { memberNames } from '../suggestions.ts';
 import { tell, terminalReporter, warn } from '../terminal.ts';
@@ -12,7 +13,7 @@ import { printStarted } from './next-steps.ts';
 
 export const start = defineCommand({
   usage: 'start [member]...',
-  summary: 'Starts a member that is down, or the whole lab if no member is named.',
+  summary: 'Starts a member that is down, or the whole lab if no member is named, and waits until it works.',
   flags: {},
   words: [0, Infinity],
   suggest: [memberNames],
@@ -25,19 +26,8 @@ export const start = defineCommand({
     const members = requireMembers(lab.plan, words);
     const expiring = await expiryProblem(lab);
     if (expiring !== undefined) warn(`warning: ${expiring}`);
-    const { down } = lab.state;
-    await startMembers(lab, members, terminalReporter());
-    // A static pod that was not stopped on request still has its manifest, so there was nothing to start.
-    const left = members.filter(
-      (member) => describeMember(lab.plan, member).runsAs === 'static-pod' && !down.includes(member.name),
-    );
-    const started = members.filter((member) => !left.includes(member));
-    if (started.length > 0) tell(`${listNames(started.map(({ name }) => name))} started`);
-    for (const { name, host } of left)
-      tell(
-        `${name} is a static pod, which the kubelet on ${host} starts. After repeated crashes, it waits up to five minutes. ` +
-          `To see why the pod exits, run "kubelab logs ${name}${nameFlag(lab.plan)}".`,
-      );
+    await startAndAwait(lab, members, terminalReporter());
+    tell(`${listNames(members.map(({ name }) => name))} started`);
   },
 });
 

@@ -8,7 +8,7 @@ import { upForTests } from '../commands/up.ts';
 import { downLab } from '../operations/down.ts';
 import { type ResetOptions, resetToSave } from '../operations/reset.ts';
 import { createSave } from '../operations/saves.ts';
-import { startMembers } from '../operations/start.ts';
+import { startAndAwait } from '../operations/restart.ts';
 import { stopMembers } from '../operations/stop.ts';
 import { gatherView } from '../status/gather.ts';
 import { terminalReporter, warn } from '../terminal.ts';
@@ -35,7 +35,7 @@ function callsOn(name: string) {
     pause: async (member: string) => operate(...(await find(member)), 'pause'),
     resume: async (member: string) => operate(...(await find(member)), 'resume'),
     stop: async (member: string) => stopMembers(...(await find(member))),
-    start: async (member: string) => startMembers(...(await find(member))),
+    start: async (member: string) => startAndAwait(...(await find(member)), report),
     load: async (words: readonly string[]) => void (await load.run(['--name', name, ...words])),
     async save(save: string) {
       requireSaveName(save);

@@ -18,6 +18,7 @@ import {
 import { StoreGateway } from '@kubelab/lab/saves';
 import { expiryProblem } from '../cluster/certificate-expiry.ts';
 import { adminClient } from '../cluster/clients.ts';
+import { type CrashLoop, crashLoops } from './crash-loops.ts';
 import { fullDisk } from './full-disk.ts';
 import { checkWatches, type WatchFields, watchFields } from './watches.ts';
 
@@ -43,6 +44,8 @@ export interface MemberReport {
   readonly container?: string | undefined;
   /** Only present while the member is cut off from the others. */
   readonly isCut?: true | undefined;
+  /** Only present while the member, or a process on a node, keeps crashing. */
+  readonly crashLoop?: CrashLoop | undefined;
   /** The path of the upstream binary, if the member runs that instead of kubelab's implementation. */
   readonly program?: string | undefined;
 }
@@ -107,10 +110,16 @@ export async function gatherView(lab: OpenLab, check = checkWatches): Promise<La
   const watchLines =
     failing.length === 0 ? checked.unread : (await import('./watch-text.ts')).watchLines(watches, lab);
 
+  const ready = new Set(api.nodes.flatMap(({ name, status }) => (status.startsWith('Ready') ? name : [])));
+  const loops = await crashLoops(lab, states, ready);
   const members = describeLab(lab.plan).members.map(({ name, kind, program }): MemberReport => {
     const { state, pid, container, isCut } = states.get(name) ?? { state: 'down' };
     const role = state === 'running' ? (stores.get(name) ?? api.roles.get(name)) : undefined;
-    return { name, kind, state, ...role, pid, container, isCut: isCut || undefined, program };
+    const crashLoop = loops.get(name);
+    // Only etcd reports its own role. Any other member without the Lease would count as a follower.
+    const hasRole = crashLoop === undefined || stores.has(name) || role?.role === 'leader';
+    const shown = { ...(hasRole && role), ...(crashLoop && { crashLoop }) };
+    return { name, kind, state, ...shown, pid, container, isCut: isCut || undefined, program };
   });
   return {
     status: {

@@ -52,6 +52,13 @@ export function renderView(view: LabView, palette: Palette): string {
 }
 
 function memberText(member: MemberReport, palette: Palette): string {
+  if (member.crashLoop !== undefined) {
+    const { process, restarts, lastError } = member.crashLoop;
+    const count = restarts === undefined ? undefined : counted(restarts, 'restart');
+    const details = [process, count, `last error: ${lastError}`].filter(Boolean).join(', ');
+    return `${palette.bad('crash-looping')}  ${details}`;
+  }
+
   const isCut = member.isCut === true && member.state === 'running';
   const state = (isCut ? 'cut off' : member.state).padEnd(12);
   const colour =

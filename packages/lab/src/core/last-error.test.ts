@@ -20,6 +20,29 @@ suite("finding the last error in a component's log", () => {
       ['Error: unknown flag: --lisen', "See 'kubelab lb --help' for usage."],
       'Error: unknown flag: --lisen',
     ],
+    [
+      'a syntax error with its place, and not an error of an earlier process',
+      [
+        '{"level":"error","msg":"lease lost"}',
+        'file:///home/me/kubelab/packages/scheduler/src/scores/pack.ts:12',
+        'const x = {',
+        '',
+        'SyntaxError [ERR_INVALID_TYPESCRIPT_SYNTAX]: Unexpected token',
+        '    at parseTypeScript (node:internal/modules/typescript:68:40)',
+      ],
+      'SyntaxError [ERR_INVALID_TYPESCRIPT_SYNTAX]: Unexpected token (packages/scheduler/src/scores/pack.ts:12)',
+    ],
+    [
+      'the place in the stack of a logged error',
+      [
+        JSON.stringify({
+          level: 'error',
+          msg: 'start failed',
+          err: { message: 'x is not defined', stack: 'Error\n at f (file:///k/packages/dns/src/a.ts:3:9)' },
+        }),
+      ],
+      'start failed: x is not defined (packages/dns/src/a.ts:3)',
+    ],
     ['nothing at all', [], 'no output'],
     [
       "Node's error for a missing module",

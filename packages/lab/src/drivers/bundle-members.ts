@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { readlink, rename, rm, utimes, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { promisify, stripVTControlCharacters } from 'node:util';
 import { lastError } from '../core/last-error.ts';
 
 /** The image build loads this file before any package is installed, so it cannot import the shared helper. */
@@ -26,7 +26,7 @@ const FILE_TIME_MS = 2000;
 /** Rebuilds the bundles that lab members run from, if the checkout's sources have changed since the last build. */
 export async function bundleMembers(): Promise<void> {
   if (process.env['KUBELAB_SOURCES'] !== undefined || !existsSync(BUNDLER)) return;
-  // If this process runs from the bundle, the `kubelab` script has already checked that the bundles are up to date.
+  // If this process runs from the bundle, the `kubelab` script has already checked the bundles, or marked them as edited.
   if (process.argv[1] === join(BUNDLES, 'current/kubelab.js')) return;
   const before = new Date(Date.now() - FILE_TIME_MS);
   const hash = sourcesHash();
@@ -40,6 +40,7 @@ export async function bundleMembers(): Promise<void> {
  * be up to date.
  */
 async function markChecked(hash: string, time: Date): Promise<void> {
+  await rm(join(BUNDLES, hash, 'edited'), { force: true });
   const own = join(BUNDLES, `checked.${process.pid}`);
   await writeFile(own, `${CHECKOUT}\n`);
   await utimes(own, time, time);
@@ -60,11 +61,16 @@ async function runBundler(hash: string): Promise<void> {
     //
     // Bundling can fail if the checkout is read-only, or if npm did not install the bundler because NODE_ENV was `production`.
     process.env['KUBELAB_SOURCES'] = '1';
+    await markEdited();
     const { stderr = '' } = error as { readonly stderr?: string };
-    process.stderr.write(
-      `bundling failed, so components start from source, which is slower: ${lastError(stderr.split('\n'))}\n`,
-    );
+    const reason = lastError(stripVTControlCharacters(stderr).split('\n'));
+    process.stderr.write(`bundling failed, so components start from source, which is slower: ${reason}\n`);
   }
+}
+
+/** Makes every process that is started from the current bundles load the sources instead. */
+export async function markEdited(): Promise<void> {
+  await writeFile(join(BUNDLES, 'current/edited'), '').catch(harmless('there are no bundles, or no edits'));
 }
 
 /** Returns the hash of the current sources, which is also the name of their bundle folder. */

@@ -2,10 +2,14 @@ import type { MemberPaths } from '../core/member-command.ts';
 import type { MemberPlan } from '../core/plan.ts';
 import type { StartedWith } from '../core/restarts.ts';
 import type { DriverLab, LabState } from '../folder/folder.ts';
+import type { DebugRequest } from './edited-code.ts';
 import type { Place } from './volume-archive.ts';
 
 /** The path of the Docker socket inside a node. */
 export const DOCKER_SOCKET = '/run/docker.sock';
+
+/** The path inside a node of the file with the pid of the process that runs the node's components. */
+export const NODE_PID_FILE = '/run/kubelab-node.pid';
 
 export type MemberState = 'running' | 'paused' | 'restarting' | 'down';
 
@@ -19,6 +23,8 @@ export interface MemberStatus {
   readonly container?: string | undefined;
   /** The number of times that the member has exited and been restarted. */
   readonly restarts?: number | undefined;
+  /** True if the member has exited several times, and has not run for ten seconds since. */
+  readonly isCrashing?: boolean | undefined;
   /**
    * The version of kubelab that runs the member, or that would run it again without an update. It is empty for
    * releases until 0.7.0. A static pod has none, because it runs its node's version.
@@ -58,6 +64,10 @@ export interface Driver {
   start(lab: DriverLab, members: readonly MemberPlan[], options?: StartOptions): Promise<void>;
   /** Stops the member gracefully. */
   stop(lab: DriverLab, member: MemberPlan): Promise<void>;
+  /** Makes the next processes of these members run the checkout's current code. Replaces any earlier `debug`. */
+  updateCode(lab: DriverLab, members: readonly MemberPlan[], debug?: DebugRequest): Promise<void>;
+  /** Stops these members gracefully and starts them again, without building an image. */
+  restart(lab: DriverLab, members: readonly MemberPlan[]): Promise<void>;
   /** Kills the member, as in a crash. A node's pods are killed with it. */
   kill(lab: DriverLab, member: MemberPlan): Promise<void>;
   /** Kills the member and deletes its data, because it is being removed from the lab. */

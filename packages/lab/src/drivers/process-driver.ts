@@ -16,8 +16,9 @@ import type { KeptProcess, KeptState } from '../processes/process-manager.ts';
 import { spawnRecorded } from '../processes/spawn.ts';
 import type { NodeAccess, Place } from './volume-archive.ts';
 import { kubelabCommand } from '../self.ts';
-import { bundleMembers } from './bundle-members.ts';
+import { bundleMembers, markEdited } from './bundle-members.ts';
 import type { Driver, DriverLab, MemberState, MemberStatus } from './driver.ts';
+import { type DebugRequest, setDebugRequest } from './edited-code.ts';
 import { askSupervisor, type SupervisorRequest } from './supervisor-protocol.ts';
 
 /** The timeout is long to allow for busy machines. If the supervisor fails, it exits, and that is noticed immediately. */
@@ -60,6 +61,14 @@ export abstract class ProcessDriver implements Driver {
 
   stop(lab: DriverLab, { name }: MemberPlan): Promise<void> {
     return ask(lab, { op: 'stop', member: name });
+  }
+  async updateCode(_lab: DriverLab, _members: readonly MemberPlan[], debug?: DebugRequest): Promise<void> {
+    await (process.env['KUBELAB_SOURCES'] === undefined ? bundleMembers() : markEdited());
+    await setDebugRequest(debug);
+  }
+  async restart(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
+    await Promise.all(members.map((member) => this.stop(lab, member)));
+    await this.start(lab, members);
   }
   kill(lab: DriverLab, { name }: MemberPlan): Promise<void> {
     return ask(lab, { op: 'kill', member: name });
@@ -115,6 +124,7 @@ export abstract class ProcessDriver implements Driver {
           state: STATES[process.state],
           pid: process.pid,
           restarts: process.restarts,
+          isCrashing: process.isCrashing,
           version,
           startedWith: process.startedWith,
           isCut: pathExists(lab.folder.cutFile(process.name)),

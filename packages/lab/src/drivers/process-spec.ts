@@ -16,12 +16,15 @@ const LARGE_SIZES: Partial<Record<MemberKind, string>> = {
   scheduler: 'large-control-plane',
 };
 
-/** Returns the command that runs a member as a process on this machine (`netns` and `hollow` drivers). */
-export function processSpec(lab: DriverLab, member: MemberPlan): ProcessSpec {
-  return { ...commandOf(lab, member), startedWith: desiredState(lab.plan, member) };
+/**
+ * Returns the command that runs a member as a process on this machine (`netns` and `hollow` drivers). If the
+ * member shares a process, `otherProcess` replaces the one in the plan.
+ */
+export function processSpec(lab: DriverLab, member: MemberPlan, otherProcess?: string): ProcessSpec {
+  return { ...commandOf(lab, member, otherProcess), startedWith: desiredState(lab.plan, member) };
 }
 
-function commandOf(lab: DriverLab, member: MemberPlan): ProcessSpec {
+function commandOf(lab: DriverLab, member: MemberPlan, otherProcess?: string): ProcessSpec {
   const { folder, plan } = lab;
   if (member.kind === 'node' && plan.driver === 'netns') return nodeProcess(lab, member);
   const data = member.kind === 'images' ? folder.images : folder.data(member.name);
@@ -44,9 +47,9 @@ function commandOf(lab: DriverLab, member: MemberPlan): ProcessSpec {
       env: { KUBELAB_CUT_FILE: files.cutFile },
       logFile: files.logFile,
     };
-  const shared = { process, words, ...files };
+  const shared = { process: otherProcess ?? process, words, ...files };
   const command = kubelabCommand(
-    ['shared-process', `--name=${process}`],
+    ['shared-process', `--name=${shared.process}`],
     isLarge ? 'large-shared-process' : undefined,
   );
   return { ...command, logFile: folder.log(process), shared };

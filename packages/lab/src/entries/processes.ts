@@ -1,6 +1,8 @@
 /** Finds and runs programs, and keeps processes running. */
 export { canConnect } from '../connect.ts';
 export { bundleMembers } from '../drivers/bundle-members.ts';
+export { NODE_PID_FILE } from '../drivers/driver.ts';
+export { CHECKOUT, codeVersion, type DebugRequest } from '../drivers/edited-code.ts';
 export { processSpec } from '../drivers/process-spec.ts';
 export { findNatTool } from '../iptables.ts';
 export { missingControllers } from '../processes/cgroups.ts';

@@ -47,6 +47,23 @@ function setUp() {
 }
 
 suite('ProcessManager', () => {
+  test('a process that exits repeatedly counts as crashing until it has run for ten seconds, or is restarted on request', async () => {
+    const { clock, live, manager } = setUp();
+    const crash = () => Promise.resolve(live[0]?.end('exit 1')).then(settle);
+    const seen: unknown[] = [];
+    const look = () => seen.push(manager.list()[0]?.isCrashing);
+    manager.start('a', spec);
+
+    await crash().then(look);
+    await clock.advance(1000).then(crash);
+    for (const ms of [0, 2000, 10_000]) await clock.advance(ms).then(look);
+    await crash().then(look);
+    await manager.restart('a').then(look);
+
+    assert.deepEqual(seen, [undefined, true, true, undefined, true, undefined]);
+    assert.equal(live.length, 1);
+  });
+
   test('KEEP-1 a process that keeps exiting is restarted with a backoff that doubles from 1 s up to 30 s', async () => {
     const { clock, live, manager } = setUp();
     manager.start('a', spec);

@@ -56,6 +56,8 @@ export interface KeptProcess {
   readonly state: KeptState;
   readonly pid?: number | undefined;
   readonly restarts: number;
+  /** True if the process has exited several times in a row, and has not run for `RECOVERED_MS` since. */
+  readonly isCrashing?: true | undefined;
   /** The exit code or signal of the last process. */
   readonly lastEnd?: string | undefined;
   /** The settings of the last process. They differ from the spec's if `start` was called while it ran. */
@@ -81,6 +83,8 @@ const BACKOFF_MIN_MS = 1000;
 const BACKOFF_MAX_MS = 30_000;
 /** The backoff is reset after a process has run for this long. */
 const STEADY_MS = 30_000;
+/** A process no longer counts as crashing after it has run for this long. */
+export const RECOVERED_MS = 10_000;
 const STOP_TIMEOUT_MS = 10_000;
 
 /**
@@ -103,14 +107,20 @@ export class ProcessManager {
   }
 
   list(): KeptProcess[] {
-    return [...this.#kept].map(([name, { state, process, restarts, lastEnd, startedWith }]) => ({
-      name,
-      state,
-      pid: process?.pid,
-      restarts,
-      lastEnd,
-      ...(startedWith && { startedWith }),
-    }));
+    return [...this.#kept].map(([name, kept]) => {
+      const { state, process, restarts, lastEnd, startedWith } = kept;
+      const isNew = state === 'running' && this.#clock.monotonic() - kept.startedMs < RECOVERED_MS;
+      const isCrashing = kept.exitsInRow > 1 && (state === 'waiting' || isNew);
+      return {
+        name,
+        state,
+        pid: process?.pid,
+        restarts,
+        lastEnd,
+        ...(isCrashing && { isCrashing }),
+        ...(startedWith && { startedWith }),
+      };
+    });
   }
 
   /** Starts the process unless it already runs. */
@@ -123,6 +133,14 @@ export class ProcessManager {
     kept.timer?.cancel();
     kept.exitsInRow = 0;
     this.#run(name, kept);
+  }
+
+  /** Stops the process gracefully and starts it again without a backoff. Does nothing if it is down. */
+  async restart(name: string): Promise<void> {
+    const kept = this.#kept.get(name);
+    if (kept === undefined || kept.state === 'down') return;
+    await this.stop(name);
+    if (!this.#isEnding) this.start(name, kept.spec);
   }
 
   /** Asks the process to stop, and kills it after its timeout. Resolves when it has exited. */

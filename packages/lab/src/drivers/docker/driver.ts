@@ -14,6 +14,7 @@ import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../cor
 import type { StartedWith } from '../../core/restarts.ts';
 import { takeBriefLock } from '../../folder/locks.ts';
 import { certifyAddresses } from '../../folder/pki.ts';
+import { RECOVERED_MS } from '../../processes/process-manager.ts';
 import { rotateLogs } from '../../processes/rotate-logs.ts';
 import { run, tryRun } from '../../run.ts';
 import type { Place } from '../volume-archive.ts';
@@ -25,6 +26,7 @@ import {
   type StartOptions,
   type TerminalOptions,
 } from '../driver.ts';
+import type { DebugRequest } from '../edited-code.ts';
 import {
   moveManifestAway,
   nodeConfigFolder,
@@ -49,6 +51,7 @@ import {
   networkName,
   ownVolumeNames,
 } from './containers.ts';
+import { copyEditedCode, hasEditedCode } from './edited-code.ts';
 import { docker, inspectContainers, tryDocker } from './engine.ts';
 import { ensureImage, removeImages } from './image.ts';
 import { ensureKindNetwork, ipv4SubnetOf } from './kind-network.ts';
@@ -113,7 +116,7 @@ export class DockerDriver implements Driver {
     // Static pods are started by writing their manifests.
     for (const member of wanted.filter(isHosted)) await placeManifest(lab, member, options);
     const members = wanted.filter((member) => !isHosted(member));
-    await this.startContainers(lab, members, options);
+    if (members.length > 0) await this.startContainers(lab, members, options);
     // Clients such as Prometheus connect to the endpoints of the `kubernetes` Service by IP address.
     for (const member of members)
       if (member.kind === 'apiserver' && describeLab(plan).managesMembers)
@@ -165,7 +168,7 @@ export class DockerDriver implements Driver {
     // Replacing a node's container can take minutes, in which the controllers would evict its pods.
     const isReplaced = (member: MemberPlan) => {
       const found = member.kind === 'node' ? containers.get(member.name) : undefined;
-      return found?.state === 'down' && found.spec !== containerSpec(plan, member, context).hash;
+      return found?.state === 'down' && !isReusable(lab, found, containerSpec(plan, member, context).hash);
     };
     const start = (member: MemberPlan) => startMember(lab, member, context, containers.get(member.name));
     const all = [...onePerContainer];
@@ -197,6 +200,22 @@ export class DockerDriver implements Driver {
     await moveManifestAway(lab, member);
     // Wait for the kubelet to notice that the manifest is gone, and for the pod's grace period to pass.
     for (let tries = 0; tries < 50 && (await isPodRunning(lab.plan, member)); tries++) await delay(300);
+  }
+
+  async updateCode(lab: DriverLab, members: readonly MemberPlan[], debug?: DebugRequest): Promise<void> {
+    const containers = await containersOf(lab.plan);
+    const ids = new Set(members.flatMap(({ name, host }) => containers.get(host ?? name)?.id ?? []));
+    await Promise.all([...ids].map((id) => copyEditedCode(lab, id, debug)));
+  }
+
+  async restart(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
+    // All replicas stop first, so that none with the old code becomes the leader.
+    const own = new Set(
+      members.flatMap((member) => (isHosted(member) ? [] : containerName(lab.plan, member))),
+    );
+    await Promise.all(members.map((member) => this.stop(lab, member)));
+    if (own.size > 0) await docker('start', ...own);
+    await this.start(lab, members.filter(isHosted));
   }
 
   async kill(lab: DriverLab, member: MemberPlan): Promise<void> {
@@ -470,6 +489,10 @@ async function operateMember(
   else if (operation === 'pause' || operation === 'resume') throw new Error(`${name} is not running`);
 }
 
+function isReusable(lab: DriverLab, { id, spec }: Container, hash: string): boolean {
+  return spec === hash && !hasEditedCode(lab, id);
+}
+
 /**
  * Starts the member's existing container, or creates a new one. A node keeps its files, and other members
  * keep their volume.
@@ -486,7 +509,8 @@ async function startMember(
   // Replace the container if its image or arguments have changed. Also replace it if it fails to start, which
   // happens if its network was removed. The new container reports a problem that persists.
   const { hash, words } = containerSpec(plan, member, context);
-  if (container?.spec === hash && (await tryDocker('start', container.id)) !== undefined) return;
+  const isKept = container !== undefined && isReusable({ plan, folder }, container, hash);
+  if (isKept && (await tryDocker('start', container.id)) !== undefined) return;
 
   const name = containerName(plan, member);
   const etcdArchives = join(folder.data(member.name), 'etcd-folders');
@@ -535,7 +559,7 @@ async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
   const label = (name: string) => `{{or (index .Config.Labels "${name}") ""}}`;
   const member = label(plan.compose === undefined ? LABELS.member : COMPOSE_LABELS.service);
   const labels = [member, label(LABELS.spec), label(LABELS.version), label(LABELS.startedWith)].join(' ');
-  const format = `{{.Id}} {{.State.Status}} {{.State.Pid}} {{.Name}} {{.RestartCount}} ${labels}`;
+  const format = `{{.Id}} {{.State.Status}} {{.State.Pid}} {{.Name}} {{.RestartCount}} {{json .State.StartedAt}} ${labels}`;
   const containers = (await inspectContainers(ids, format)).map((line) => {
     const [
       id = '',
@@ -543,11 +567,14 @@ async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
       pid = '0',
       name = '',
       restarts = '0',
+      startedAt = '',
       member = '',
       spec = '',
       version = '',
       ...json
     ] = line.split(' ');
+    const isNew =
+      state === 'running' && Date.now() - Date.parse(startedAt.replaceAll('"', '')) < RECOVERED_MS;
     const container: Container = {
       id,
       member,
@@ -556,6 +583,7 @@ async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
       pid: pid === '0' ? undefined : Number(pid),
       container: name.replace(/^\//, ''),
       restarts: Number(restarts),
+      isCrashing: Number(restarts) > 1 && (state === 'restarting' || isNew),
       // A stopped container is replaced when it starts, unless it belongs to Compose.
       version: memberStateOf(state) === 'down' && plan.compose === undefined ? undefined : version,
     };

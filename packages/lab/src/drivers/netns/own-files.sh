@@ -96,6 +96,9 @@ for part in proc dev; do must mount --rbind "/$part" "root/$part"; done
 must mount -t tmpfs -o mode=755 tmpfs root/run
 must mkdir -p root/run/lock root/run/kubelab/mounts root/run/machine
 [ ! -d "$KUBELAB_BUNDLES" ] || must bind_read_only "$(readlink -f "$KUBELAB_BUNDLES")"
+# "kubelab restart" runs edited sources, so they are bind-mounted too, unless that would uncover the lab's folder.
+sources=$(readlink -f "${KUBELAB_BUNDLES%/.cache/members}/packages" || true)
+[ ! -d "$KUBELAB_BUNDLES" ] || [ "${lab#"$sources"/}" != "$lab" ] || must bind_read_only "$sources"
 
 # The node copies the reference plugins from here to its own /opt/cni/bin.
 [ ! -d /opt/cni/bin ] || { must mkdir root/run/kubelab/host-cni; must mount --bind -o ro /opt/cni/bin root/run/kubelab/host-cni; }

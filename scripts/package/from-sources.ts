@@ -1,0 +1,28 @@
+/**
+ * Part of a checkout's bundles. It lets a program run from its sources instead, if `kubelab restart` or
+ * `kubelab debug` asks for that. `packages/lab/src/drivers/edited-code.ts` writes the files that it reads.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { DebugRequest } from '../../packages/lab/src/drivers/edited-code.ts';
+
+/** `folder` is the bundle's, and `source` is the program's main file in the checkout. Returns false if the bundle has to run. */
+export function runFromSources(folder: string, program: string, source: string): boolean {
+  const read = (name: string) =>
+    existsSync(join(folder, name)) ? readFileSync(join(folder, name), 'utf8') : undefined;
+  const argv = process.argv.slice(2);
+  const root = read('edited');
+  const debug = JSON.parse(read('debug.json') || 'null') as DebugRequest | null;
+  const isDebugged = debug?.program === program && argv.some((word) => word.includes(debug.word));
+  if (root === undefined && !isDebugged) return false;
+
+  if (isDebugged) {
+    argv.push(...debug.flags);
+    process.getBuiltinModule('node:inspector').open(debug.port, '127.0.0.1', debug.waits);
+  }
+
+  const file = pathToFileURL(resolve(folder, root || '../../..', source));
+  void import(file.href).then(({ main }: { main: (argv: string[]) => Promise<void> }) => main(argv));
+  return true;
+}
