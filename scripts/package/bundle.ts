@@ -135,7 +135,7 @@ function replacedModules({ command, siblings }: BundleOptions): Plugin {
       return `import { fileURLToPath } from 'node:url';
         // When the command is run through npx, its name is not on the shell's PATH.
         const isByNpx = process.env.npm_command === 'exec' && process.env.npm_lifecycle_event === 'npx';
-        export const KUBELAB = isByNpx ? 'npx kubelab' : ${JSON.stringify(command)};
+        export const KUBELAB = isByNpx ? 'npx --no-install kubelab' : ${JSON.stringify(command)};
         export const mainFile = (component) => fileURLToPath(new URL(\`BASE/${siblings}/\${component}.js\`, import.meta.url));
         export const sourceFile = mainFile;`;
     },

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { execute, installedKubectls, must, ROOT } from '../support/lab.ts';
+import { CustomResourceDefinition } from '@kubelab/api';
+import { createClient, loadKubeconfig } from '@kubelab/client';
+import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
+import { attachLab, createLab } from '../../packages/cli/src/library/index.ts';
+import { execute, installedKubectls, must, ownName, ROOT } from '../support/lab.ts';
 import { definitionOf } from '../support/saved-lab.ts';
 
 /** Runs the manual's example of operator tests verbatim, in a project with the files that it refers to. */
@@ -71,4 +75,42 @@ test('the operator tests from the manual pass, and a recording is saved only whe
   assert.ok(!existsSync(join(project, 'run.html')));
   assert.equal((await run('--test-name-pattern=has a fault', 'bad.js')).code, 1);
   assert.match(await readFile(join(project, 'run.html'), 'utf8'), /^<!doctype html>/i);
+});
+
+test('an attached lab shares its saves and CRDs with its owner', { timeout: 300_000 }, async () => {
+  const crd = {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    ...definitionOf('Website'),
+  };
+  await using owner = await createLab({ light: true, crds: [crd] });
+  const lab = await attachLab(JSON.parse(JSON.stringify(owner.handle)) as typeof owner.handle);
+  const stateOf = async () =>
+    (await owner.status()).members.find(({ name }) => name === 'scheduler-1')?.state;
+
+  await lab.reset();
+  const config = await loadKubeconfig(lab.kubeconfig, { userAgent: 'test' });
+  const client = createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
+  await client.get(CustomResourceDefinition, crd.metadata).finally(() => client.close());
+
+  await lab.stop('scheduler-1');
+  assert.equal(await stateOf(), 'down');
+  await lab.start('scheduler-1');
+  assert.equal(await stateOf(), 'running');
+  await assert.rejects(attachLab({ ...owner.handle, name: 'other' }), /other/);
+});
+
+test('createLab removes the lab if its signal aborts the start, or a CRD is missing', {
+  timeout: 300_000,
+}, async (t) => {
+  const home = await mkdtemp(join(tmpdir(), 'kubelab-aborted-'));
+  t.after(() => rm(home, { recursive: true, force: true }));
+  const aborter = new AbortController();
+  const onOutput = (line: string) => void (/Waiting for/.test(line) && aborter.abort(new Error('too slow')));
+  const options = { light: true, home, name: ownName('aborted') };
+
+  await assert.rejects(createLab({ ...options, onOutput, signal: aborter.signal }), /^Error: too slow$/);
+  assert.ok(!(await readdir(home)).includes(options.name));
+  await assert.rejects(createLab({ ...options, crds: ['missing.yaml'] }), /missing\.yaml: no such file/);
+  assert.ok(!(await readdir(home)).includes(options.name));
 });

@@ -5,12 +5,9 @@ import { harmless } from '@kubelab/component-base/errors';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { temporaryLabFolder } from '../user-folders.ts';
 import { COMMAND, LabRunner } from './processes.ts';
-import type { Lab, LabOptions, LabStatus } from './types.ts';
+import type { Lab, LabHandle, LabOptions, LabStatus, SharedLab } from './types.ts';
 
-export type { Lab, LabMember, LabOptions, LabStatus } from './types.ts';
-
-const INITIAL_SAVE = 'first-ready';
-const UNNAMED_SAVE = 'unnamed';
+export type { Lab, LabHandle, LabMember, LabOptions, LabStatus, SharedLab } from './types.ts';
 
 /** The file to record each running lab to. */
 const recordings = new Map<LabRunner, string>();
@@ -20,9 +17,11 @@ let watchesExit = false;
 
 /** Starts a lab, and resolves when its nodes are Ready and DNS responds. */
 export async function createLab(options: LabOptions = {}): Promise<Lab> {
+  const { signal } = options;
+  signal?.throwIfAborted();
   const name = options.name ?? `test-${randomBytes(4).toString('hex')}`;
   const home = options.home ?? (await temporaryLabFolder('kubelab-'));
-  const runner = new LabRunner(name, home, options.home === undefined);
+  const runner = new LabRunner(name, home, options.home === undefined ? 'lab and home' : 'lab');
   let isEnding = false;
   const down = async (): Promise<void> => {
     if (isEnding) return;
@@ -38,35 +37,41 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
   };
   if (options.record) recordAtExit(runner, resolvePath(options.record));
   try {
-    await runner.call('up', flagsOf(options), options.onOutput);
-    if (options.images !== undefined && options.images.length > 0) await runner.call('load', options.images);
-    let usualSave = INITIAL_SAVE;
-    const env = await runner.call('env');
-    return {
-      name,
-      kubeconfig: env.KUBECONFIG,
-      env,
-      kubelab: (...words) => runner.command(words),
-      load: (...images) => runner.call('load', images),
-      kill: (member) => runner.call('kill', member),
-      stop: (member) => runner.call('stop', member),
-      start: (member) => runner.call('start', member),
-      pause: (member) => runner.call('pause', member),
-      resume: (member) => runner.call('resume', member),
-      async save(save = UNNAMED_SAVE) {
-        await runner.call('save', save);
-        if (save === UNNAMED_SAVE) usualSave = save;
-      },
-      reset: (save = usualSave, { restartPods = false } = {}) =>
-        runner.call('reset', { save, restartsPods: restartPods }),
-      status: () => runner.call('status') as Promise<LabStatus>,
-      down,
-      [Symbol.asyncDispose]: down,
-    };
+    const { images = [], crds = [], onOutput } = options;
+    await runner.call('up', flagsOf(options), { onOutput, signal });
+    if (images.length > 0) await runner.call('load', images, { signal });
+    if (crds.length > 0) await runner.call('crds', crds, { signal });
+    return { ...(await sharedLab(runner, signal)), down, [Symbol.asyncDispose]: down };
   } catch (error) {
     await down().catch(harmless('the caller needs the startup error'));
     throw error;
   }
+}
+
+/** Connects to a lab that another process has created, and leaves its removal to that process. */
+export function attachLab({ name, home }: LabHandle): Promise<SharedLab> {
+  return sharedLab(new LabRunner(name, home, 'nothing'));
+}
+
+async function sharedLab(runner: LabRunner, signal?: AbortSignal): Promise<SharedLab> {
+  const { name, home } = runner;
+  const env = await runner.call('env', undefined, { signal });
+  return {
+    name,
+    handle: { name, home },
+    kubeconfig: env.KUBECONFIG,
+    env,
+    kubelab: (...words) => runner.command(words),
+    load: (...images) => runner.call('load', images),
+    kill: (member) => runner.call('kill', member),
+    stop: (member) => runner.call('stop', member),
+    start: (member) => runner.call('start', member),
+    pause: (member) => runner.call('pause', member),
+    resume: (member) => runner.call('resume', member),
+    save: (save) => runner.call('save', { save }),
+    reset: (save, { restartPods = false } = {}) => runner.call('reset', { save, restartsPods: restartPods }),
+    status: () => runner.call('status') as Promise<LabStatus>,
+  };
 }
 
 function flagsOf(options: LabOptions): string[] {

@@ -20,22 +20,27 @@ export const COMMAND = fileURLToPath(new URL('../../../../kubelab', import.meta.
 const IDLE_MS = 10_000;
 
 type Result<Name extends keyof Calls> = Awaited<ReturnType<Calls[Name]>>;
-type OnOutput = ((line: string) => void) | undefined;
 
-/** Runs the calls and commands of one lab, and has the lab removed if this process ends without calling `down`. */
+interface CallOptions {
+  readonly onOutput?: ((line: string) => void) | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Runs the calls and commands of one lab, and has what it `owns` removed if this process ends without calling `down`. */
 export class LabRunner {
   readonly name: string;
-  readonly #home: string;
-  readonly #remover: LabRemover;
+  readonly home: string;
+  readonly #remover: LabRemover | undefined;
   #idle: Helper | undefined;
 
-  constructor(name: string, home: string, isHomeTemporary: boolean) {
+  constructor(name: string, home: string, owns: 'lab and home' | 'lab' | 'nothing') {
     this.name = name;
-    this.#home = resolvePath(home);
+    this.home = resolvePath(home);
+    if (owns === 'nothing') return;
     this.#remover = new LabRemover({
       command: [COMMAND],
       names: [name],
-      folder: isHomeTemporary ? this.#home : undefined,
+      folder: owns === 'lab and home' ? this.home : undefined,
       env: this.env,
       // A test runner waits until every process has closed the test's output.
       stderr: 'ignore',
@@ -45,23 +50,29 @@ export class LabRunner {
   get env(): NodeJS.ProcessEnv {
     // An IDE may run tests with a Node.js that is not in PATH.
     const PATH = `${process.env.PATH ?? '/usr/bin:/bin'}:${dirname(process.execPath)}`;
-    return { ...process.env, PATH, KUBELAB_HOME: this.#home };
+    return { ...process.env, PATH, KUBELAB_HOME: this.home };
   }
 
   /** Runs a call in a helper process. Concurrent calls get separate helpers, because a lab's locks are held per process. */
   async call<Name extends keyof Calls>(
     name: Name,
     argument?: Parameters<Calls[Name]>[0],
-    onOutput?: OnOutput,
+    { onOutput, signal }: CallOptions = {},
   ): Promise<Result<Name>> {
+    signal?.throwIfAborted();
     const { env } = this;
     const helper =
       this.#idle?.canRunIn(env) === true ? this.#idle : new Helper(this.name, env, this.#remover);
     this.#idle = undefined;
-    const result = await helper.call(name, argument, onOutput);
+    const abort = () => helper.kill();
+    signal?.addEventListener('abort', abort);
+    const result = await helper.call(name, argument, onOutput).finally(() => {
+      signal?.removeEventListener('abort', abort);
+      signal?.throwIfAborted();
+    });
     if (name === 'down') {
       helper.end();
-      this.#remover.cancel();
+      this.#remover?.cancel();
     } else this.#idle = helper;
     return result as Result<Name>;
   }
@@ -94,11 +105,11 @@ class Helper {
   #stderr = '';
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(lab: string, env: NodeJS.ProcessEnv, { lifeline }: LabRemover) {
+  constructor(lab: string, env: NodeJS.ProcessEnv, remover: LabRemover | undefined) {
     // The removal must wait for a call that is still running, which could otherwise start the lab again.
     const child = spawn(COMMAND, ['serve-library', lab], {
       env,
-      stdio: ['pipe', 'pipe', 'pipe', lifeline.writable ? lifeline : 'ignore'],
+      stdio: ['pipe', 'pipe', 'pipe', remover?.lifeline.writable === true ? remover.lifeline : 'ignore'],
     }) as ChildProcessWithoutNullStreams;
     this.#child = child;
     this.#context = contextOf(env);
@@ -117,7 +128,7 @@ class Helper {
     return this.#child.stdin.writable && this.#context === contextOf(env);
   }
 
-  async call(name: string, argument: unknown, onOutput: OnOutput): Promise<unknown> {
+  async call(name: string, argument: unknown, onOutput: CallOptions['onOutput']): Promise<unknown> {
     const { stdin, stdout, stderr } = this.#child;
     const handles = [this.#child, stdin as Socket, stdout as Socket, stderr as Socket];
     for (const handle of handles) handle.ref();
@@ -145,6 +156,10 @@ class Helper {
 
   end(): void {
     this.#child.stdin.end();
+  }
+
+  kill(): void {
+    this.#child.kill('SIGKILL');
   }
 }
 

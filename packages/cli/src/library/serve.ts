@@ -1,14 +1,15 @@
 /** The process that runs the library's calls on one lab. It reads one call per line from stdin, and exits if a call fails. */
 import { createInterface } from 'node:readline';
 import { openLab, operate, requireMembers } from '@kubelab/lab';
-import { requireSaveName } from '@kubelab/lab/saves';
+import { describeLab } from '@kubelab/lab/plan';
+import { requireSaveName, SaveFolder } from '@kubelab/lab/saves';
 import { labVariables } from '../commands/env.ts';
 import { load } from '../commands/load.ts';
 import { upForTests } from '../commands/up.ts';
 import { downLab } from '../operations/down.ts';
-import { type ResetOptions, resetToSave } from '../operations/reset.ts';
-import { createSave } from '../operations/saves.ts';
+import { resetToSave } from '../operations/reset.ts';
 import { startAndAwait } from '../operations/restart.ts';
+import { createSave } from '../operations/saves.ts';
 import { stopMembers } from '../operations/stop.ts';
 import { gatherView } from '../status/gather.ts';
 import { terminalReporter, warn } from '../terminal.ts';
@@ -16,6 +17,8 @@ import { terminalReporter, warn } from '../terminal.ts';
 export type Calls = ReturnType<typeof callsOn>;
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
+const INITIAL_SAVE = 'first-ready';
+const UNNAMED_SAVE = 'unnamed';
 const ignore = () => undefined;
 
 function callsOn(name: string) {
@@ -37,12 +40,27 @@ function callsOn(name: string) {
     stop: async (member: string) => stopMembers(...(await find(member))),
     start: async (member: string) => startAndAwait(...(await find(member)), report),
     load: async (words: readonly string[]) => void (await load.run(['--name', name, ...words])),
-    async save(save: string) {
+    async crds(sources: readonly (string | object)[]) {
+      const lab = await openLab(name);
+      await (await import('./crds.ts')).installCrds(lab, sources);
+      // A reset must keep the CRDs.
+      if (describeLab(lab.plan).canBeSaved) await createSave(lab, UNNAMED_SAVE, report);
+    },
+    async save({ save = UNNAMED_SAVE }: { readonly save: string | undefined }) {
       requireSaveName(save);
       await createSave(await openLab(name), save, report);
     },
-    reset: async (options: ResetOptions) =>
-      void (await resetToSave(name, { ...options, onRepair: warn }, report)),
+    async reset({
+      save,
+      restartsPods,
+    }: {
+      readonly save: string | undefined;
+      readonly restartsPods: boolean;
+    }) {
+      const saves = await new SaveFolder((await openLab(name)).folder.images).names();
+      const usual = saves.includes(UNNAMED_SAVE) ? UNNAMED_SAVE : INITIAL_SAVE;
+      await resetToSave(name, { save: save ?? usual, restartsPods, onRepair: warn }, report);
+    },
     async record(file: string) {
       const { recordLab } = await import('../operations/record.ts');
       await recordLab(await openLab(name), file);

@@ -23,6 +23,13 @@ export interface LabOptions {
   readonly flags?: readonly string[];
   /** Images to load into every node. Each is the name of an image in the host's container engine, or the path of an image archive. */
   readonly images?: readonly string[];
+  /**
+   * CustomResourceDefinitions to install: objects, or the paths of files, folders or kustomizations. They are
+   * established when `createLab` resolves, and `reset()` keeps them.
+   */
+  readonly crds?: readonly (string | object)[];
+  /** Aborts the start: `createLab` removes what it has started, and rejects. Has no effect once the lab is ready. */
+  readonly signal?: AbortSignal;
   /** The folder that holds the lab. The default is a new one, which is removed with the lab. */
   readonly home?: string;
   /** A file, such as `run.html`, to write a recording of the lab to. It is written when the lab is removed or the process exits. */
@@ -32,8 +39,22 @@ export interface LabOptions {
 }
 
 /** A running lab. `await using lab = await createLab()` removes it at the end of the block. */
-export interface Lab extends AsyncDisposable {
+export interface Lab extends SharedLab, AsyncDisposable {
+  /** Stops the lab and deletes all its data. */
+  down(): Promise<void>;
+}
+
+/** Identifies a lab. It is plain JSON, so that it can be passed to other processes. */
+export interface LabHandle {
   readonly name: string;
+  readonly home: string;
+}
+
+/** Everything that you can do with a running lab, except removing it. */
+export interface SharedLab {
+  readonly name: string;
+  /** The argument of `attachLab`. */
+  readonly handle: LabHandle;
   /** The path of the lab's kubeconfig file, for use with `KUBECONFIG`, `--kubeconfig` or any client library. */
   readonly kubeconfig: string;
   /** Environment variables to pass to other programs: `KUBECONFIG` and the etcdctl settings. */
@@ -44,10 +65,13 @@ export interface Lab extends AsyncDisposable {
   load(...images: readonly string[]): Promise<void>;
   /** Kills a node or component to simulate a crash. Killing a node also kills its pods. */
   kill(member: string): Promise<void>;
+  /** Stops a node or component gracefully. A node terminates its pods first. */
   stop(member: string): Promise<void>;
+  /** Starts a node or component, and resolves when it works. Rejects with its error if it crashes. */
   start(member: string): Promise<void>;
   /** Freezes a node or component: its connections stay open, but it does not respond. */
   pause(member: string): Promise<void>;
+  /** Unfreezes a paused node or component. */
   resume(member: string): Promise<void>;
   /** Saves the objects, the volume data and the list of nodes. Replaces a save of the same name. */
   save(name?: string): Promise<void>;
@@ -56,9 +80,8 @@ export interface Lab extends AsyncDisposable {
    * `restartPods`, unchanged pods are recreated too. The reset cannot be undone.
    */
   reset(name?: string, options?: { readonly restartPods?: boolean }): Promise<void>;
+  /** Returns the state of every node and component, like `kubelab status --json`. */
   status(): Promise<LabStatus>;
-  /** Stops the lab and deletes all its data. */
-  down(): Promise<void>;
 }
 
 export interface LabStatus {
@@ -84,7 +107,12 @@ export interface LabMember {
   readonly kind: string;
   readonly state: 'running' | 'paused' | 'restarting' | 'down';
   readonly role?: 'leader' | 'follower' | 'learner';
+  /** Only present while the member, or `process` on a node, keeps crashing. */
+  readonly crashLoop?: { readonly process?: string; readonly restarts?: number; readonly lastError: string };
 }
 
 /** Starts a lab, and resolves when its nodes are Ready and DNS responds. */
 export declare function createLab(options?: LabOptions): Promise<Lab>;
+
+/** Connects to a lab that another process has created, and leaves its removal to that process. */
+export declare function attachLab(handle: LabHandle): Promise<SharedLab>;

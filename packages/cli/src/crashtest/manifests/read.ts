@@ -13,7 +13,11 @@ const KUSTOMIZATION = /^(kustomization\.ya?ml|Kustomization)$/;
 const SEPARATOR = /^---(?=\s|$)/m;
 
 /** Reads the objects from each source: a file, a folder, a kustomization, or `-` for standard input. */
-export async function readManifests(sources: readonly string[], stdin = ''): Promise<KubeObject[]> {
+export async function readManifests(
+  sources: readonly string[],
+  stdin = '',
+  what = '--manifests',
+): Promise<KubeObject[]> {
   const objects: KubeObject[] = [];
   for (const source of sources)
     try {
@@ -21,7 +25,7 @@ export async function readManifests(sources: readonly string[], stdin = ''): Pro
       if (found.length === 0) throw new Error('it has no objects');
       objects.push(...found);
     } catch (error) {
-      throw new UsageError(`cannot read --manifests ${source}: ${errorMessage(error)}`);
+      throw new UsageError(`cannot read ${what} ${source}: ${errorMessage(error)}`);
     }
   return objects;
 }
