@@ -69,5 +69,7 @@ async function dialFrom(lab: OpenLab, member: MemberPlan, host: string, port: nu
     .pipe(child.stdin)
     .on('error', harmless('the connection ends with the output of the process'))
     .on('close', () => input.resume());
-  return Duplex.from({ readable: child.stdout, writable: input }).once('close', () => child.kill());
+  return Duplex.from({ readable: child.stdout, writable: input })
+    .on('error', harmless('destroying this stream also counts as an error'))
+    .once('close', () => child.kill());
 }
