@@ -190,6 +190,10 @@ suite('the board', { skip: browserPath === undefined && 'no Chromium on PATH', t
     await see('etcd has lost its quorum.');
     assert.equal(await page.locator('.is-old [data-node]').count(), 2);
 
+    await go('#/objects');
+    await page.locator('.lab-notice', { hasText: 'etcd has lost its quorum.' }).waitFor();
+
+    await go('#/board');
     await page.reload();
     await choose(other, 'Start');
     await choose(leader, 'Reconnect');
