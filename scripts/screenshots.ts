@@ -79,7 +79,7 @@ async function takeLesson(lab: TestLab): Promise<void> {
   await take(page, 'lesson.png');
 }
 
-/** The recording is committed, so it links to its libraries instead of embedding them, and must not reveal details of this machine. */
+/** The recording is committed, so it contains no libraries, and must not reveal details of this machine. */
 async function record(lab: TestLab): Promise<void> {
   const file = join(lab.home, 'run.html');
   await lab.ok(['record', file]);
@@ -99,7 +99,7 @@ async function record(lab: TestLab): Promise<void> {
   for (const [own, standIn] of standIns) if (own) text = text.replaceAll(own, standIn);
   await writeFile(
     RECORDING,
-    packRecording(await buildTemplate('linked'), decodeRecording(text), RECORDING_BYTES_MAX).html,
+    packRecording(await buildTemplate('sample'), decodeRecording(text), RECORDING_BYTES_MAX).html,
   );
   process.stdout.write(`${RECORDING}\n`);
 }

@@ -16,33 +16,45 @@ test('the sample recording embeds no third-party fonts or licences', () => {
   );
 });
 
-test('the sample recording loads without errors using the libraries in node_modules, and shows node-2 as down', {
+test('the sample recording works without a network, also on a phone', {
   skip: browserPath === undefined && 'no Chromium is installed',
-  timeout: 180_000,
+  timeout: 300_000,
 }, async (t) => {
   const browser = await launchBrowser(browserPath ?? '');
   t.after(() => browser.close());
-  const page = await browser.newPage({ offline: true });
+  const page = await browser.newPage({ offline: true, viewport: { width: 1280, height: 800 } });
+  page.setDefaultTimeout(120_000);
   const problems: string[] = [];
   page.on('pageerror', (error) => problems.push(error.message));
   page.on('console', (message) => problems.push(message.text()));
-  // Serve CDN requests from the locally installed packages.
-  await page.route(/^https:/, (route) => {
-    const path = new URL(route.request().url()).pathname.replace(/^\/npm\/([^@]+)@[^/]+/, 'node_modules/$1');
-    return route.fulfill({
-      path: join(ROOT, path),
-      headers: { 'access-control-allow-origin': '*' },
-      contentType: 'text/javascript',
-    });
-  });
   await page.goto(pathToFileURL(SAMPLE).href);
-  assert.deepEqual(
-    problems,
-    [],
-    'after updating a library, regenerate the sample with "npm run screenshots"',
-  );
-  await page.locator('[data-node=node-2]', { hasText: 'down' }).waitFor({ timeout: 120_000 });
+  assert.deepEqual(problems, []);
+
+  await page.locator('[data-node=node-2]', { hasText: 'down' }).waitFor();
   await page.getByRole('button', { name: 'Play' }).click();
-  await page.locator('[data-node=node-2]', { hasNotText: 'down' }).waitFor({ timeout: 120_000 });
+  await page.locator('[data-node=node-2]', { hasNotText: 'down' }).waitFor();
+  await page.getByRole('button', { name: 'End', exact: true }).click();
+
+  await page.getByRole('link', { name: 'Changes' }).click();
+  await page.getByLabel('Filter by text').pressSequentially('deployment worker');
+  await page
+    .locator('.writes a', { hasText: /^default\/worker$/ })
+    .first()
+    .click();
+  await page.getByRole('region', { name: 'YAML' }).getByText('image: worker:1').waitFor();
+  await page.goBack();
+  assert.equal(await page.getByLabel('Filter by text').inputValue(), 'deployment worker');
+
+  // On a phone, the time bar must not cover the end of the page.
+  await page.setViewportSize({ width: 390, height: 720 });
+  await page.evaluate('scrollTo(0, document.body.scrollHeight)');
+  const [list, bar] = [
+    await page.locator('.writes').boundingBox(),
+    await page.locator('.time').boundingBox(),
+  ];
+  assert.ok(list !== null && bar !== null && list.y + list.height <= bar.y, JSON.stringify([list, bar]));
+
+  await page.getByRole('link', { name: 'Logs' }).click();
+  await page.getByRole('heading', { name: 'Logs' }).waitFor();
   assert.deepEqual(problems, []);
 });

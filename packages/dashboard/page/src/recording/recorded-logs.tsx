@@ -1,18 +1,20 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { plainText, withoutColours } from '@kubelab/inspect/plain-text';
 import type { Replay } from '@kubelab/inspect/recording';
-import { useStore } from '../api/store.ts';
+import { Store, useStore } from '../api/store.ts';
 import { TextFilter } from '../objects/text-filter.tsx';
 import { Button } from '../shell/button.tsx';
 import { link, route } from '../shell/route.ts';
 
 const LINES_AT_ONCE = 2000;
+/** Outlives the view, like the filter of the changes. */
+const logFilter = new Store('');
 
 /** Renders a recording's component logs and container logs, including the logs of deleted pods. */
 export function RecordedLogs({ replay: { recording } }: { replay: Replay }) {
   const wanted = useStore(route).query.get('of');
   const log = recording.logs.find(({ name }) => name === wanted) ?? recording.logs[0];
-  const [filter, setFilter] = useState('');
+  const filter = useStore(logFilter);
   const [count, setCount] = useState(LINES_AT_ONCE);
   const lines = useMemo(
     () =>
@@ -45,7 +47,7 @@ export function RecordedLogs({ replay: { recording } }: { replay: Replay }) {
               </optgroup>
             ))}
           </select>
-          <TextFilter value={filter} onInput={setFilter} />
+          <TextFilter value={filter} onInput={(text) => logFilter.set(text)} />
         </div>
       </header>
       <div class="log-box card" ref={box} role="log" tabIndex={0}>

@@ -3,7 +3,7 @@ import { plainText } from '@kubelab/inspect/plain-text';
 import { differences, pathText, type Replay, type Version } from '@kubelab/inspect/recording';
 import type { KubeObject } from '../api/live-list.ts';
 import { moment, goToRevision } from '../api/moment.ts';
-import { useStore } from '../api/store.ts';
+import { Store, useStore } from '../api/store.ts';
 import type { EventObject } from '../objects/events.tsx';
 import { type Kind, objectParts } from '../objects/kinds.ts';
 import { TextFilter } from '../objects/text-filter.tsx';
@@ -15,6 +15,9 @@ const WRITES_AT_ONCE = 100;
 const DIFFERENCES_MAX = 100;
 const VALUE_CHARACTERS_MAX = 2000;
 
+/** Outlives the view, so that it is still there when the user comes back from an object. */
+const writesFilter = new Store('');
+
 interface Props {
   readonly replay: Replay;
   /** If absent, the list shows the writes to all objects up to the selected point in time. */
@@ -24,7 +27,7 @@ interface Props {
 /** A list of writes, newest first, each with its author and its changes. */
 export function Writes({ replay, only }: Props) {
   const revision = useStore(moment)?.revision ?? replay.history.last;
-  const [filter, setFilter] = useState('');
+  const filter = useStore(writesFilter);
   const [count, setCount] = useState(WRITES_AT_ONCE);
   const found = useMemo(() => {
     if (only === undefined) return matching(replay, filter);
@@ -40,7 +43,11 @@ export function Writes({ replay, only }: Props) {
           <h1>Changes</h1>
           <span class="count">{shown.length}</span>
           <div class="filters">
-            <TextFilter value={filter} onInput={setFilter} placeholder="Kind, name or writer" />
+            <TextFilter
+              value={filter}
+              onInput={(text) => writesFilter.set(text)}
+              placeholder="Kind, name or writer"
+            />
           </div>
         </header>
       )}
