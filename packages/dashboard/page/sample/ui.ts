@@ -150,7 +150,7 @@ function setProp(element: HTMLElement, name: string, value: unknown, old: unknow
   } else if (PROPERTIES.includes(name)) Reflect.set(element, name, value ?? '');
   else if (value === undefined || value === null || (value === false && !name.includes('-')))
     element.removeAttribute(name);
-  else element.setAttribute(name, String(value as string));
+  else element.setAttribute(name, value as string);
 }
 
 function setRef(ref: unknown, element: Node | null): void {

@@ -8,9 +8,9 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { ifMissing } from '@kubelab/component-base/errors';
 
-/** The root of the source checkout, or undefined in an installed package. */
+/** The root of the source checkout, or undefined in an installed package and in the image. */
 export const CHECKOUT = [resolve(import.meta.dirname, '../../../..')].find((root) =>
-  existsSync(join(root, 'package-lock.json')),
+  existsSync(join(root, 'scripts/package/members.ts')),
 );
 
 /** The current bundles, relative to the checkout and to `/kubelab` in the image. */

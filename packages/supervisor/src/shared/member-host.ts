@@ -80,7 +80,8 @@ class HostedMember implements RunningProcess {
   constructor(spec: SharedSpec, clock: Clock, load: typeof loadProgram, turn: Promise<void>) {
     this.#spec = spec;
     this.component = spec.words[0] ?? '';
-    this.#log = this.#logger(spec.process, false);
+    // In a shared container, the component's name selects its lines, including an error from loading it.
+    this.#log = this.#logger(this.component, false);
     this.#scope = new MemberScope(clock, (msg, err) => this.#fail(msg, err));
     this.started = this.#scope
       .run(() => this.#start(load, turn))
