@@ -223,6 +223,8 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
       'the log shows the second run',
       async () => (await page.locator('.log-box').innerText()).split('begins <b>bold</b>').length > 2,
     );
+    // A later test may evict this pod, which `why` would then report.
+    await lab.kubectlOk(['delete', 'pod', 'talk', '--now']);
   });
 
   test("moving the dashboard's time slider back shows the same pods as a list request at that resourceVersion", async () => {

@@ -59,6 +59,8 @@ test('kill --watch, why and the dashboard say that a replacement pod waits for a
 
   const { stdout, stderr } = await killing;
   assert.match(stdout, /New pods ready +\d/);
-  assert.match(stderr, /^ {2}Waiting for an image +[\d.]+ m?s {3}node-1: nginx is queued behind .*\n$/);
+  // A busy machine also has a longer grace period.
+  const progress = stderr.replaceAll(/^ {2}Longer grace period .*\n/gm, '');
+  assert.match(progress, /^ {2}Waiting for an image +[\d.]+ m?s {3}node-1: nginx is queued behind .*\n$/);
   await page.waitForSelector('.image-wait', { state: 'detached' });
 });
