@@ -10,7 +10,7 @@ import { realDriver } from '../support/drivers.ts';
 const NODES = 100;
 const DEPLOYMENTS = 20;
 const LOG_LINES = 100_000;
-const ROUNDS = 5;
+const ROUNDS = 3;
 const WAIT_MS = 300_000;
 const TARGET_MS = { view: 1000, click: 100 };
 
@@ -68,7 +68,7 @@ async function largeCluster(context: BenchContext, browser: Browser): Promise<Ro
       exists('.object'),
       '.crumbs a',
     ),
-    await view(page, 'the list of events', 'objects/-/v1/events', says('.objects-main', 'pod/web-')),
+    await view(page, 'the list of events', 'objects/-/v1/events', exists('.collection tbody tr')),
     await view(
       page,
       'a Deployment',

@@ -17,7 +17,7 @@ export function watchContainers(
   networks: readonly string[],
   clock: Clock,
   log: Logger,
-  onHalt: (container: Container) => Promise<void>,
+  onHalt: (container: Container, happenedMs: number) => Promise<void>,
 ) {
   const routes = new ContainerRoutes(networks, log);
   let events: ChildProcess | undefined;
@@ -25,12 +25,13 @@ export function watchContainers(
   let knownMs = 0;
   let running = new Set<string>();
   const list = async () => {
+    const askedMs = clock.monotonic();
     const containers = await lab.containers();
     const halted = containers.filter(
       ({ member, state }) => running.has(member) && (state === 'down' || state === 'paused'),
     );
     running = new Set(containers.filter(({ state }) => state === 'running').map(({ member }) => member));
-    for (const container of halted) await onHalt(container);
+    for (const container of halted) await onHalt(container, askedMs);
     return containers;
   };
   const onEvents = (text: Buffer) => {

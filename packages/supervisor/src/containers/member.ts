@@ -75,7 +75,7 @@ export const containerSupervisor: ComponentOptions<typeof flags> = {
       () => giveFilesToUser(context),
       (err: unknown) => log.warn('could not start the stopwatch', { err }),
     );
-    const onFault = (member: string, what: string) => stopwatches.notice(member, what);
+    const onFault = stopwatches.notice.bind(stopwatches);
     context.onStop(showMembers(lab, { server, pki, routes, hosts, clock, log, onFault }));
     if (flags.tunnel) {
       imageServer.on('connect', (request, socket: Socket) => void serveTunnel(request, socket));
@@ -93,7 +93,7 @@ export interface ShowOptions extends Pick<Context, 'clock' | 'log'> {
   readonly routes: readonly string[];
   readonly hosts?: readonly string[];
   /** Called when a running container has exited or was paused, unless a save or a reset is running. */
-  readonly onFault?: (member: string, what: string) => void;
+  readonly onFault?: (member: string, what: string, happenedMs: number) => void;
 }
 
 /** Shows the lab's components as pods, and applies the nodes' labels and taints. Returns a function that stops this. */
@@ -101,9 +101,9 @@ export function showMembers(
   lab: ContainerLab,
   { server, pki, routes, hosts, clock, log, onFault }: ShowOptions,
 ): () => void {
-  const watch = watchContainers(lab, routes, clock, log, async ({ member, kind, state }) => {
+  const watch = watchContainers(lab, routes, clock, log, async ({ member, kind, state }, happenedMs) => {
     if (!TIMED_KINDS.includes(kind) || (await isTurnTaken(new SaveFolder(lab.images).path))) return;
-    onFault?.(member, state === 'paused' ? 'paused' : 'went down');
+    onFault?.(member, state === 'paused' ? 'paused' : 'went down', happenedMs);
   });
   const read = async () => {
     const members = (await watch.read()).toSorted((a, b) => (a.member < b.member ? -1 : 1));

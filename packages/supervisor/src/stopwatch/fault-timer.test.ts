@@ -16,7 +16,7 @@ function cluster(isReady: boolean): ClusterState {
 }
 
 /** Starts a timer for a fault of node `n`. The test changes `world`, and lets time pass. */
-function start(state: ClusterState | Error | undefined) {
+function start(state: ClusterState | Error | undefined, agoMs?: number) {
   const clock = new FakeClock();
   const world = { state, member: 'running' as Member['state'] };
   const timer = new FaultTimer(
@@ -27,7 +27,12 @@ function start(state: ClusterState | Error | undefined) {
         world.state instanceof Error ? Promise.reject(world.state) : Promise.resolve(world.state),
       onChange: () => undefined,
     },
-    { id: 'a', member: 'n', what: 'paused', isAnnounced: true },
+    {
+      id: 'a',
+      member: 'n',
+      what: 'paused',
+      ...(agoMs !== undefined && { happenedMs: clock.monotonic() - agoMs }),
+    },
   );
   const pass = async (ms: number) => {
     for (let passed = 0; passed < ms; passed += 20) {
@@ -87,4 +92,16 @@ test('a cluster that cannot be read does not delay the fault, and yields no inve
   world.state = cluster(false);
   await pass(100);
   assert.deepEqual([timer.timing?.isOver, timer.timing?.stages], [true, []]);
+});
+
+test('a fault that was not announced is timed from when it happened, if the node is still Ready', async () => {
+  const heartbeat = { renewTime: 't', leaseSeconds: 4 };
+  const { timer, world, pass } = start({ ...cluster(true), heartbeat }, 2500);
+  world.member = 'down';
+  await pass(1500);
+  world.state = cluster(false);
+  await pass(100);
+
+  const tookMs = timer.timing?.stages.find(({ id }) => id === 'not-ready')?.tookMs ?? 0;
+  assert.ok(Math.abs(tookMs - 4000) <= 80, String(tookMs));
 });

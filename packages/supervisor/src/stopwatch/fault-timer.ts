@@ -42,11 +42,11 @@ export class FaultTimer {
   /** Whether the fault may be injected now. */
   isReady = false;
 
-  /** Unless `isAnnounced` is set, the fault has just happened. */
-  constructor(deps: TimerDeps, fault: { id: string; member: string; what: string; isAnnounced: boolean }) {
+  /** `happenedMs` is the monotonic time of a fault that was not announced. */
+  constructor(deps: TimerDeps, fault: { id: string; member: string; what: string; happenedMs?: number }) {
     [this.#deps, this.id, this.member, this.#what] = [deps, fault.id, fault.member, fault.what];
-    this.#startMs = deps.clock.monotonic();
-    if (!fault.isAnnounced) [this.isReady, this.#confirmedMs] = [true, this.#startMs];
+    this.#startMs = fault.happenedMs ?? deps.clock.monotonic();
+    if (fault.happenedMs !== undefined) [this.isReady, this.#confirmedMs] = [true, this.#startMs];
     this.#run().catch((error: unknown) => this.stop(`The stopwatch failed: ${errorMessage(error)}`));
   }
 
@@ -134,9 +134,10 @@ export class FaultTimer {
       startStopwatch({ member: name, what: this.#what, isNode: kind === 'node' }, state, this.#startMs);
     const watch = advance(started, state, this.#deps.clock.monotonic());
 
-    // etcd does not tell who its previous leader was.
+    // The first stage follows from the time alone, and etcd does not tell who its previous leader was.
     const isMissed = watch.stages.some(
-      ({ tookMs, isSkipped }) => tookMs !== undefined || (kind === 'etcd' && isSkipped),
+      ({ id, tookMs, isSkipped }) =>
+        (tookMs !== undefined && id !== 'silent') || (kind === 'etcd' && isSkipped),
     );
     if (isLate && isMissed)
       return this.stop('The state before the fault is not known, so the recovery was not timed.');

@@ -56,17 +56,16 @@ export class Stopwatches {
   }
 
   /** Times a fault that nobody has announced, such as `docker compose kill`. */
-  notice(member: string, what: string): void {
+  notice(member: string, what: string, happenedMs: number): void {
     const isExpected = this.#timers.some(
       (timer) => !timer.isOver && (!timer.isConfirmed || timer.member === member),
     );
-    if (!isExpected) this.#begin({ id: randomUUID(), member, what, isAnnounced: false });
+    if (!isExpected) this.#begin({ id: randomUUID(), member, what, happenedMs });
   }
 
   #hear({ id, operation, member, outcome }: Announcement): void {
     const timer = this.#timers.find((each) => each.id === id);
-    if (outcome === undefined)
-      this.#begin({ id, member, what: FAULTS[operation] ?? operation, isAnnounced: true });
+    if (outcome === undefined) this.#begin({ id, member, what: FAULTS[operation] ?? operation });
     else if (outcome === 'done') this.#confirm(timer);
     else this.#drop((each) => each === timer);
   }

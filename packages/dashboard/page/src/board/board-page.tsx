@@ -160,7 +160,10 @@ export function BoardPage() {
           {pods.isLoaded && (
             <Workloads workloads={workloads} services={services.items} choice={choice} onChoose={setChoice} />
           )}
-          <Boundary>{isLive && pods.isLoaded && doubt === undefined && <Problems />}</Boundary>
+          {/* When a node fails or is back, the earlier result no longer holds. */}
+          <Boundary>
+            {isLive && pods.isLoaded && doubt === undefined && <Problems key={summary.headline} />}
+          </Boundary>
         </div>
         <aside class="aside">
           {source.replay !== undefined && <RecordedStopwatch replay={source.replay} />}

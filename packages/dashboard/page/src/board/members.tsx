@@ -48,8 +48,7 @@ function MemberRow({ member, leaders, mayControl }: { member: Member } & Omit<Pr
       <span class={`lamp tone-${toneOf(member)}`} />
       <span class="name">{member.name}</span>
       <span class={`role${role === 'leader' ? ' leads' : ''}`}>
-        {state ?? role ?? ''}
-        {state === undefined && store !== undefined && ` · term ${store.term} · index ${store.index}`}
+        {state ?? [role, store && `term ${store.term} · index ${store.index}`].filter(Boolean).join(' · ')}
       </span>
       <Menu label={`Actions for ${member.name}`} items={mayControl ? memberActions(member) : []}>
         ⋯

@@ -40,7 +40,7 @@ export function ObjectsPage() {
   return (
     <div class="objects">
       <KindList list={list} chosen={kind} />
-      <div class="objects-main">
+      <div class="objects-main" tabIndex={-1}>
         {error !== undefined && <p class="notice is-bad">The resource types could not be read: {error}</p>}
         {problem !== undefined && <p class="notice">{problem}</p>}
         {kind === undefined && !isRead && <p class="quiet">Loading resource types …</p>}
@@ -122,6 +122,13 @@ function KindList({ list, chosen }: { list: readonly Kind[]; chosen: Kind | unde
   };
   return (
     <nav class="kinds" aria-label="Resource types">
+      <button
+        type="button"
+        class="button skip"
+        onClick={() => document.querySelector<HTMLElement>('.objects-main')?.focus()}
+      >
+        Skip the resource types
+      </button>
       <select class="field kinds-select" aria-label="Kind" onChange={go}>
         {sections.map(({ title, kinds: found }) => (
           <optgroup key={title} label={title}>

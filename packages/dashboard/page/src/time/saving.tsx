@@ -1,5 +1,5 @@
 import { errorMessage } from '@kubelab/component-base/errors';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, askJson } from '../api/http.ts';
 import type { Moment } from '../api/moment.ts';
 import { Button } from '../shell/button.tsx';
@@ -28,6 +28,9 @@ export function Saving({ at, isBusy, onBusy, onClose }: Props) {
    * proceeds despite the warning.
    */
   const [isWarned, setWarned] = useState(false);
+  // The form comes before the button that opens it, so Tab would not reach it.
+  const form = useRef<HTMLFormElement>(null);
+  useLayoutEffect(() => form.current?.querySelector<HTMLElement>('input, [type=button]')?.focus(), []);
   const act = async () => {
     const path =
       at === undefined
@@ -61,7 +64,7 @@ export function Saving({ at, isBusy, onBusy, onClose }: Props) {
   const keep = isWarned ? 'Replace' : 'Create';
   const goBack = isWarned ? 'Go back without undo' : 'Go back';
   return (
-    <form class="time-question" onSubmit={onSubmit}>
+    <form ref={form} class="time-question" onSubmit={onSubmit}>
       {at === undefined ? (
         <label>
           Save all objects, volume data and the list of nodes as{' '}

@@ -19,6 +19,11 @@ const SETTLE_MS = 180;
 const MARKED =
   /^(NodeNotReady|NodeReady|Killing|Scheduled|FailedScheduling|BackOff|TaintManagerEviction|ScalingReplicaSet|Starting)$/;
 
+/** A selector cannot name several values, but it can leave out the most frequent reasons that are not marked. */
+const EVENTS = `/api/v1/events?fieldSelector=${['Pulling', 'Pulled', 'Created', 'Started', 'SuccessfulCreate', 'SuccessfulDelete'].map((reason) => `reason!%3D${reason}`).join()}`;
+/** The marks are read after the view's own data. */
+const MARKS_DELAY_MS = 1500;
+
 /** A timeline of the last few minutes. Dragging its handle back shows the cluster's earlier state, read from past etcd revisions. */
 export function TimeBar() {
   const at = useStore(moment);
@@ -34,6 +39,12 @@ export function TimeBar() {
   const [isComparing, setComparing] = useState(false);
   const [isAsking, setAsking] = useState(false);
   const [isBusy, setBusy] = useState(false);
+
+  const [hasMarks, setMarks] = useState(false);
+  useEffect(() => {
+    const timer = setTimeout(() => setMarks(true), MARKS_DELAY_MS);
+    return () => clearTimeout(timer);
+  }, []);
 
   const wantedMs = choice?.found === undefined ? choice?.timeMs : undefined;
   const isPast = at !== undefined || wantedMs !== undefined;
@@ -112,7 +123,7 @@ export function TimeBar() {
           <span class="lamp tone-ready" /> Live
         </Button>
         <div class="time-track">
-          <Marks startMs={endMs - spanMs} spanMs={spanMs} />
+          {hasMarks && <Marks startMs={endMs - spanMs} spanMs={spanMs} />}
           <input
             type="range"
             aria-label="Point in time"
@@ -129,7 +140,12 @@ export function TimeBar() {
           {shown}
           {isFound ? <small> revision {at.revision}</small> : isPast && <span> searching …</span>}
         </output>
-        <Button aria-expanded={isComparing} disabled={!isFound} onClick={() => setComparing(!isComparing)}>
+        <Button
+          class="time-compare"
+          aria-expanded={isComparing}
+          disabled={!isFound}
+          onClick={() => setComparing(!isComparing)}
+        >
           Show changes since
         </Button>
         {mayControl && (
@@ -180,10 +196,7 @@ export function Marks({
   recorded?: readonly EventObject[];
 }) {
   // The marks always come from the live cluster, even while the dashboard shows an earlier point in time.
-  const { items } = useObjectsAt<EventObject>(
-    recorded === undefined ? '/api/v1/events' : undefined,
-    undefined,
-  );
+  const { items } = useObjectsAt<EventObject>(recorded === undefined ? EVENTS : undefined, undefined);
   const marks = new Map<number, boolean>();
   for (const event of recorded ?? items) {
     if (!MARKED.test(event.reason ?? '')) continue;
