@@ -57,7 +57,7 @@ const CHECKS: readonly (readonly [title: RegExp, expected: () => (string | undef
     /conformance suite/,
     () => {
       const [, result] =
-        rowsOf('docs/CONFORMANCE.md').find(([run]) => run?.endsWith('(`conformance`)')) ?? [];
+        rowsOf('docs/results/conformance.md').find(([run]) => run?.endsWith('(`conformance`)')) ?? [];
       return numbersIn(result).slice(0, 2);
     },
   ],

@@ -1,5 +1,5 @@
 /**
- * Rewrites the results in `docs/CONFORMANCE.md`: `node scripts/conformance/main.ts FOLDER…`. Each folder holds the JUnit reports of one run,
+ * Rewrites the results in `docs/results/conformance.md`: `node scripts/conformance/main.ts FOLDER…`. Each folder holds the JUnit reports of one run,
  * and its name selects the run's row.
  */
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
@@ -24,5 +24,5 @@ const runs = new Map(
 );
 
 const known = JSON.parse(readFileSync(join(import.meta.dirname, 'known.json'), 'utf8')) as KnownReason[];
-const page = resolve(import.meta.dirname, '../../docs/CONFORMANCE.md');
+const page = resolve(import.meta.dirname, '../../docs/results/conformance.md');
 writeFileSync(page, withResults(readFileSync(page, 'utf8'), runs, known));

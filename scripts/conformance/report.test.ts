@@ -31,7 +31,7 @@ test('mergeReports keeps a conformance test as failed even if it passed in anoth
     );
 });
 
-const page = read('docs/CONFORMANCE.md');
+const page = read('docs/results/conformance.md');
 const run = (name: string, xml: string) => new Map([[name, mergeReports([xml])]]);
 
 test("the conformance page shows a run's totals, and explains each failure by its known reason or error message", () => {

@@ -1,4 +1,4 @@
-/** Turns the JUnit reports of Kubernetes' end-to-end suite into the tables of `docs/CONFORMANCE.md`. Pure. */
+/** Turns the JUnit reports of Kubernetes' end-to-end suite into the tables of `docs/results/conformance.md`. Pure. */
 export interface CaseResult {
   /** The suite's name for the case, without its labels: `[sig-apps] Job should …`. */
   readonly name: string;
