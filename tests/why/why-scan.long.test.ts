@@ -207,7 +207,7 @@ suite('kubelab why without an object', { skip, timeout: 1_800_000 }, () => {
     const all = Object.values({ ...FAULTS, ...CLUSTER_FAULTS });
     const count = `${all.filter((fault) => fault.object !== undefined).length} of ${all.length}`;
     assert.ok(
-      readFileSync(new URL('../../docs/EVALUATIONS.md', import.meta.url), 'utf8').includes(count),
+      readFileSync(new URL('../../docs/results/evaluations.md', import.meta.url), 'utf8').includes(count),
       count,
     );
   });
