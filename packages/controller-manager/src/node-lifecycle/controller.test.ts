@@ -298,7 +298,7 @@ test('NL-4 the grace period grows if all nodes send heartbeats less often, but a
   assert.deepEqual([isTainted(client, 'node-1'), isTainted(client, 'node-3')], [false, true]);
 });
 
-test("NL-4 the grace period grows if the controller's own requests are slow", async (t) => {
+test('NL-6 slow requests extend the grace period only a little while another node is punctual', async (t) => {
   const { client, clock, live, stop } = await start(['node-1', 'node-2']);
   t.after(stop);
   await live(3_000, 'node-1', 'node-2');
@@ -306,9 +306,9 @@ test("NL-4 the grace period grows if the controller's own requests are slow", as
     if (verb === 'list' && resource === 'leases') await clock.sleep(500);
     return undefined;
   });
-  await live(10_000, 'node-1');
+  await live(5_000, 'node-1');
   assert.equal(ready(client, 'node-2')?.status, 'True');
-  await live(10_000, 'node-1');
+  await live(3_000, 'node-1');
   assert.equal(isTainted(client, 'node-2'), true);
 });
 

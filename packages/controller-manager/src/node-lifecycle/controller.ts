@@ -17,6 +17,7 @@
  *   NL-4  the grace period is at least several times the longest recent heartbeat interval or request latency
  *   NL-5  no pod is evicted for missed heartbeats while all nodes are silent, or within one grace period
  *         after such an outage
+ *   NL-6  punctual heartbeats from most nodes end a long grace period early, soon after the configured time
  */
 import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod, semanticEqual } from '@kubelab/api';
 import { GRACE_PERIODS_ANNOTATION } from '@kubelab/api/grace-period';
@@ -248,7 +249,8 @@ export function nodeLifecycleController(
     // NotReady themselves do not.
     const isSilent = readiness(node) === 'Unknown';
     const remainingGraceMs =
-      heartbeats.graceMs(node.metadata.name, clock.monotonic()) - heartbeats.msSinceOutage(clock.monotonic());
+      heartbeats.allowedMs(node.metadata.name, clock.monotonic()) -
+      heartbeats.msSinceOutage(clock.monotonic());
     if (isSilent && remainingGraceMs > 0) return { decision: 'hold', waitMs: remainingGraceMs };
 
     // Each zone has a token bucket, and tainting a node takes one token.

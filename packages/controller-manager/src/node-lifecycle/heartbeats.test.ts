@@ -205,7 +205,58 @@ test('NL-4 each longer grace period is published with its reason', () => {
   live(1, 'a', 'b', 'c');
   request(150);
   assert.deepEqual(published(), [
-    'a becomes NotReady after 9 s without a heartbeat instead of 4 s, because its heartbeats have been late',
+    'a becomes NotReady after 6 s without a heartbeat instead of 4 s, because its heartbeats have been late',
     'A node becomes NotReady after 4.5 s without a heartbeat instead of 4 s, because API requests have been slow',
   ]);
+});
+
+/** Starts a controller whose slow requests have extended the grace period to a minute. */
+function startAfterSlowRequests(...nodes: string[]) {
+  const lab = start(...nodes);
+  lab.live(3, ...nodes);
+  for (const _ of [1, 2, 3]) {
+    lab.heartbeats.recordRequestMs(2_000, lab.now());
+    lab.live(3, ...nodes);
+  }
+  assert.equal(lab.graceOf('a'), 60_000);
+  return { ...lab, leftOf: (node: string) => lab.heartbeats.msLeft(node, lab.now()) };
+}
+
+test('NL-6 a long grace period ends early only if at least half of the nodes are punctual', () => {
+  for (const [nodes, punctual, isDead] of [
+    ['ab', 'b', true],
+    ['abc', 'bc', true],
+    ['abcd', 'bc', true],
+    ['a', '', false],
+    ['abc', 'b', false],
+    ['abcde', 'bc', false],
+  ] as const) {
+    const { live, leftOf } = startAfterSlowRequests(...nodes.split(''));
+    live(5, ...punctual.split(''));
+    assert.ok(leftOf('a') > 0);
+    live(1, ...punctual.split(''));
+    assert.equal(leftOf('a') <= 0, isDead, `"${punctual}" of "${nodes}"`);
+  }
+});
+
+test('NL-6 the time in which the other nodes are late too does not count', () => {
+  const { live, pass, leftOf } = startAfterSlowRequests('a', 'b', 'c');
+  live(2, 'b', 'c');
+  for (let round = 0; round < 10; round++) pass(1_500, round % 2 === 0 ? 'b' : 'c');
+  live(2, 'b', 'c');
+  assert.ok(leftOf('a') > 0);
+  live(4, 'b', 'c');
+  assert.ok(leftOf('a') <= 0);
+});
+
+test('NL-6 a node that has been late on its own gets more time, but one that was down does not', () => {
+  for (const [silentSeconds, leftMs] of [
+    [4, 8_000],
+    [8, 6_000],
+  ] as const) {
+    const { live, leftOf } = startAfterSlowRequests('a', 'b', 'c');
+    live(silentSeconds - 1, 'b', 'c');
+    live(1, 'a', 'b', 'c');
+    assert.equal(leftOf('a'), leftMs);
+  }
 });

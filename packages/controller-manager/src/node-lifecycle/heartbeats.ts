@@ -8,8 +8,10 @@
  *         while a stopped lab restarts slowly
  *   NL-2  if this process saw no heartbeats at all for some time, every node's deadline is extended by that time
  *   NL-4  the grace period is at least several times the longest recent heartbeat interval or request latency
+ *   NL-6  punctual heartbeats from most nodes end a long grace period early, soon after the configured time
  */
 import type { LongerGracePeriod } from '@kubelab/api/grace-period';
+import { LateTime } from './late-time.ts';
 
 /** A node counts as unresponsive once its last heartbeat is older than this factor times the longest recent gap between heartbeats. */
 const PAUSES_PER_GRACE = 3;
@@ -23,6 +25,10 @@ const PAUSES_WHILE_ALIVE = 1.5;
  * renewals, a kubelet on the same machine does about as much work as ten API requests.
  */
 const REQUESTS_PER_PAUSE = 10;
+/** While most nodes are punctual, a node may be silent for this factor times the configured grace period (NL-6). */
+const LONE_SILENCE_FACTOR = 1.5;
+/** A node that has recently been late while most nodes were punctual may be silent for this factor times as long. */
+const LONE_PAUSES_PER_GRACE = 2;
 /** A measured heartbeat gap or request latency is remembered for at least this long, and for at most twice as long. */
 const PACE_WINDOW_MS = 30_000;
 /** Even on a very slow machine, a node that is silent for longer than this counts as dead. */
@@ -31,6 +37,7 @@ const GRACE_MAX_MS = 60_000;
 const PACE_AGE_MAX_MS = 500;
 /** Limits the size of the list of grace periods, which is written with each renewal of the leader's Lease. */
 const LISTED_NODES_MAX = 10;
+const MOST_ARE_LATE = 'the heartbeats of most nodes have been late';
 
 interface NodeRecord {
   lastMs: number;
@@ -38,6 +45,10 @@ interface NodeRecord {
   lastPauseMs: number;
   isKnownAlive: boolean;
   readonly pauses: RecentMaximum;
+  /** The parts of these pauses during which most nodes were punctual. */
+  readonly lonePauses: RecentMaximum;
+  /** The total of `LateTime` at the last heartbeat. */
+  lateTotalMs: number;
 }
 
 export class NodeHeartbeats {
@@ -46,6 +57,7 @@ export class NodeHeartbeats {
   readonly #nodes = new Map<string, NodeRecord>();
   /** The latencies of this process's API requests. */
   readonly #own: RepeatedWaits;
+  readonly #late: LateTime;
   #pace = { atMs: Number.NEGATIVE_INFINITY, pauseMs: 0 };
   #lastContactMs: number;
   #lastNodeMs: number;
@@ -58,6 +70,7 @@ export class NodeHeartbeats {
   }) {
     this.#graceMs = options.graceMs;
     this.#own = new RepeatedWaits(options.graceMs / 2);
+    this.#late = new LateTime(options.graceMs / 2, options.nowMs);
     this.#startupGraceMs = options.startupGraceMs;
     this.#lastContactMs = options.nowMs;
     this.#lastNodeMs = options.nowMs;
@@ -77,6 +90,8 @@ export class NodeHeartbeats {
         lastPauseMs: 0,
         isKnownAlive: false,
         pauses: new RecentMaximum(),
+        lonePauses: new RecentMaximum(),
+        lateTotalMs: 0,
       });
       return false;
     }
@@ -93,8 +108,13 @@ export class NodeHeartbeats {
       known.lastPauseMs <= graceMs / 2 &&
       ((pauseMs > graceMs && this.msSinceOutage(nowMs) >= pauseMs) ||
         (pauseMs > this.#graceMs && this.#areOthersOnTime(known, nowMs)));
-    if (!isFirst && !wasOnlyOneDown && pauseMs <= PAUSES_PER_GRACE * graceMs)
+    if (!isFirst && !wasOnlyOneDown && pauseMs <= PAUSES_PER_GRACE * graceMs) {
+      const wasMarkedDown = known.lastPauseMs <= this.#graceMs / 2 && pauseMs > this.allowedMs(node, nowMs);
+      if (!wasMarkedDown) known.lonePauses.add(pauseMs - this.#lateMs(node, nowMs), nowMs);
       known.pauses.add(pauseMs, nowMs);
+    }
+    this.#late.record(node, pauseMs, this.#nodes.size, nowMs);
+    known.lateTotalMs = this.#late.totalMs(nowMs);
     known.lastMs = nowMs;
     known.lastPauseMs = isFirst ? 0 : pauseMs;
     known.isKnownAlive = true;
@@ -116,6 +136,7 @@ export class NodeHeartbeats {
     this.#lastContactMs = nowMs;
     if (gapMs <= this.contactGapMs) return;
     for (const node of this.#nodes.values()) node.lastMs += gapMs; // NL-2
+    this.#late.skip(gapMs);
   }
 
   /** Records the latency of an API request. If the API server is slow for this process, it is also slow to renew node leases. */
@@ -150,7 +171,7 @@ export class NodeHeartbeats {
   msLeft(node: string, nowMs: number): number {
     const known = this.#nodes.get(node);
     if (known === undefined) return this.#startupGraceMs;
-    return known.lastMs + (known.isKnownAlive ? this.graceMs(node, nowMs) : this.#startupGraceMs) - nowMs;
+    return known.lastMs + (known.isKnownAlive ? this.allowedMs(node, nowMs) : this.#startupGraceMs) - nowMs;
   }
 
   /** Returns the node's grace period: the configured value, or a longer one if heartbeats arrive slowly (NL-4). */
@@ -160,21 +181,32 @@ export class NodeHeartbeats {
     return Math.max(this.#graceMs, Math.min(PAUSES_PER_GRACE * pauseMs, GRACE_MAX_MS));
   }
 
-  /** Returns the grace period of most nodes, and those of single nodes, if they are longer than configured. */
+  /** Returns for how long the node may be silent: its grace period, or less if most nodes are punctual (NL-6). */
+  allowedMs(node: string, nowMs: number): number {
+    const lonePauseMs = this.#nodes.get(node)?.lonePauses.longestMs(nowMs) ?? 0;
+    const loneMs = Math.max(LONE_SILENCE_FACTOR * this.#graceMs, LONE_PAUSES_PER_GRACE * lonePauseMs);
+    return Math.min(this.graceMs(node, nowMs), loneMs + this.#lateMs(node, nowMs));
+  }
+
+  /** Returns for how long most nodes have been late since the node's last heartbeat. */
+  #lateMs(node: string, nowMs: number): number {
+    const known = this.#nodes.get(node);
+    return known === undefined ? this.#late.currentMs(nowMs) : this.#late.totalMs(nowMs) - known.lateTotalMs;
+  }
+
+  /** Returns for how long most nodes may be silent, and the nodes that may be silent for longer, unless it is as configured. */
   longerGracePeriods(nowMs: number): LongerGracePeriod[] {
     const entry = (node: string | undefined, reason: string): LongerGracePeriod => ({
       node,
-      graceMs: Math.round(this.graceMs(node ?? '', nowMs) / 100) * 100,
+      graceMs: Math.round(this.allowedMs(node ?? '', nowMs) / 100) * 100,
       configuredMs: this.#graceMs,
-      reason,
+      reason: this.#lateMs(node ?? '', nowMs) > 0 ? MOST_ARE_LATE : reason,
     });
     const isFromRequests = this.#commonPauseMs(nowMs) > this.#pace.pauseMs;
-    const common = entry(
-      undefined,
-      isFromRequests ? 'API requests have been slow' : 'the heartbeats of most nodes have been late',
-    );
+    const common = entry(undefined, isFromRequests ? 'API requests have been slow' : MOST_ARE_LATE);
 
     const own = [...this.#nodes.keys()]
+      .filter((node) => this.isKnownAlive(node) && this.msLeft(node, nowMs) > 0)
       .map((node) => entry(node, 'its heartbeats have been late'))
       .filter(({ graceMs }) => graceMs > common.graceMs)
       .toSorted((a, b) => b.graceMs - a.graceMs);
