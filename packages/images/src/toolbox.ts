@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
-import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { freeChunks } from '@kubelab/component-base/free-chunks';
 import { imageConfig } from '@kubelab/lab/images';
 import { failingWith, findProgram, NOT_INSTALLED, run } from '@kubelab/lab/processes';
 import { type Pack, pack } from 'tar-stream';
+import { type StrippedProgram, strippedProgram } from './stripped-program.ts';
 import { APPLETS_PROGRAM, wgetFiles } from './wget-timeout.ts';
 
 /**
@@ -25,13 +25,14 @@ const TEXTS = {
   'etc/group': 'root:x:0:\nnogroup:x:65534:\n',
   'etc/nsswitch.conf': 'hosts: files dns\n',
 };
+const TAR_BLOCK = 512;
 const CHUNK_BYTES = 1 << 20;
 /** All entries have the same timestamp, so that the image is reproducible. */
 const mtime = new Date(0);
 
 interface Contents {
   /** The files to copy from this machine, keyed by their paths in the image. */
-  readonly files: ReadonlyMap<string, string>;
+  readonly files: ReadonlyMap<string, StrippedProgram & { readonly path: string }>;
   /** Programs that are generated or modified instead of being copied from the machine, keyed by their paths in the image. */
   readonly generated: ReadonlyMap<string, Buffer>;
   /** The names of the BusyBox applets. */
@@ -45,9 +46,7 @@ interface Contents {
  */
 export async function openToolbox(): Promise<Readable> {
   const contents = await findContents();
-  // The archive needs the layer's size before its content, so the layer is packed twice.
-  let size = 0;
-  for await (const chunk of freeChunks(layerOf(contents))) size += chunk.length;
+  const size = await layerSize(contents);
   return packed(async (archive) => {
     const hash = createHash('sha256');
     const layer = layerOf(contents).on('data', (chunk: Buffer) => hash.update(chunk));
@@ -60,6 +59,14 @@ export async function openToolbox(): Promise<Readable> {
     const manifest = [{ Config: `${config.digest}.json`, RepoTags: [TOOLBOX_IMAGE], Layers: ['layer.tar'] }];
     archive.entry({ name: 'manifest.json', mtime }, JSON.stringify(manifest));
   });
+}
+
+/** Returns the layer's size, which the archive needs before its content, without reading the files. */
+async function layerSize(contents: Contents): Promise<number> {
+  const files = [...contents.files];
+  const empty = new Map(files.map(([name, file]) => [name, { ...file, head: Buffer.alloc(0), size: 0 }]));
+  const { length } = await buffer(layerOf({ ...contents, files: empty }));
+  return files.reduce((sum, [, { size }]) => sum + Math.ceil(size / TAR_BLOCK) * TAR_BLOCK, length);
 }
 
 async function findContents(): Promise<Contents> {
@@ -76,8 +83,11 @@ async function findContents(): Promise<Contents> {
   const listed = busybox === undefined ? '' : await run([busybox, '--list']);
   const applets = listed.split('\n').filter(Boolean);
   const generated = busybox === undefined ? new Map<string, Buffer>() : await wgetFiles(busybox, applets);
+  const files = [...programs, ...libraries.map((path) => [path.slice(1), path] as const)].map(
+    async ([name, path]) => [name, { path, ...(await strippedProgram(path)) }] as const,
+  );
   return {
-    files: new Map([...programs, ...libraries.map((path) => [path.slice(1), path] as const)]),
+    files: new Map(await Promise.all(files)),
     generated,
     applets: applets.filter((name) => name !== 'busybox' && !generated.has(`bin/${name}`)),
     libraryFolders,
@@ -105,9 +115,13 @@ function layerOf({ files, generated, applets }: Contents): Readable {
     for (const [name, bytes] of generated) layer.entry({ name, mode: 0o755, mtime }, bytes);
     const linkname = generated.has(`bin/${APPLETS_PROGRAM}`) ? APPLETS_PROGRAM : 'busybox';
     for (const name of applets) layer.entry({ name: `bin/${name}`, type: 'symlink', linkname, mtime });
-    for (const [name, path] of files) {
-      const entry = layer.entry({ name, size: (await stat(path)).size, mode: 0o755, mtime });
-      await pipeline(createReadStream(path, { highWaterMark: CHUNK_BYTES }), entry);
+    for (const [name, { path, head, size }] of files) {
+      const rest = { start: head.length, end: size - 1, highWaterMark: CHUNK_BYTES };
+      const chunks = async function* () {
+        yield head;
+        if (size > head.length) yield* createReadStream(path, rest);
+      };
+      await pipeline(chunks, layer.entry({ name, size, mode: 0o755, mtime }));
     }
   });
 }
