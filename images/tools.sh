@@ -29,7 +29,8 @@ eval "$(kubectl completion bash)"
 . /kubelab/packages/cli/src/completion/shells/kubelab.bash
 PS1='kubelab:\w\$ '
 RC
-    export KUBELAB_COMPOSE_SHELL=1
+    # The second variable keeps "kubelab helm" from taking the script above for an installed Helm.
+    export KUBELAB_COMPOSE_SHELL=1 KUBELAB_HELM_CALLED=/usr/local/bin/helm
     [ $# -gt 0 ] || set -- bash
     ;;
 esac

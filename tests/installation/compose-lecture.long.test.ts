@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { cp, readFile, writeFile } from 'node:fs/promises';
+import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, suite } from 'node:test';
@@ -134,7 +134,7 @@ suite('a lecture with only Docker and Compose', { skip, timeout: 3_600_000 }, ()
     await lab.kubectl('set', 'image', 'deployment/web', `web=${IMAGE}:2`);
     await rolledOut();
     await served(2);
-    assert.match(await lab.kubelab('trace', 'deployment/web'), /ReplicaSet/);
+    assert.match(await lab.kubelab('trace', 'deployment/web'), /replicaset controller creates pod/);
 
     await lab.kubectl('rollout', 'undo', 'deployment/web');
     await rolledOut();
@@ -183,6 +183,7 @@ suite('a lecture with only Docker and Compose', { skip, timeout: 3_600_000 }, ()
     const { entry = '' } = releaseOf('helm', {}, process);
     await lab.run(['tar', '-czf', 'helm.tgz', `--transform=s,.*,${entry},`, HELM]);
     const archive = await readFile(join(lab.folder, 'helm.tgz'));
+    await rm(join(lab.folder, 'helm.tgz'));
     const checksum = createHash('sha256').update(archive).digest('hex');
     const port = await freePort();
     {
@@ -195,7 +196,6 @@ suite('a lecture with only Docker and Compose', { skip, timeout: 3_600_000 }, ()
 
     await lab.kubelab('helm', 'install', 'shop', './chart', '--set=replicaCount=0');
     assert.match(await inShell('helm list'), /^shop .*deployed/m);
-    await lab.run(['chown', String(OWNER), 'helm.tgz']);
   });
 
   test('the other commands work, or say what to do instead', async () => {

@@ -13,6 +13,10 @@ import { COMPOSE_LAB, composePlan, EXTRA_NODES } from './plan.ts';
 import { mountedProject } from './tool.ts';
 
 const IS_SERVICE = `label=${COMPOSE_LABELS.oneOff}=False`;
+const REUSE_MS = 500;
+
+/** This process reuses its last search, because a command opens its lab twice, and a search runs `docker` up to three times. */
+let found: { readonly path: string; readonly plan: LabPlan | undefined; readonly atMs: number } | undefined;
 
 /** The fields of `docker inspect` that are used here. */
 export interface ServiceContainer {
@@ -38,8 +42,13 @@ export async function composeLab(): Promise<OpenLab | undefined> {
   const folder = findFolder(mounted ?? process.cwd());
   if (folder === undefined) return undefined;
 
-  const containers = mounted === undefined ? containersFrom(dirname(folder.path)) : containersOfOwnProject();
-  const plan = planOfContainers(await containers);
+  if (found?.path !== folder.path || performance.now() - found.atMs > REUSE_MS) {
+    const containers =
+      mounted === undefined ? containersFrom(dirname(folder.path)) : containersOfOwnProject();
+    found = { path: folder.path, plan: planOfContainers(await containers), atMs: performance.now() };
+  }
+
+  const { plan } = found;
   return plan && { folder, plan, state: { version: 1, plan, down: [] }, driver: new ComposeDriver() };
 }
 
