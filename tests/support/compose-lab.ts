@@ -1,5 +1,5 @@
-import { copyFileSync, mkdtempSync } from 'node:fs';
-import { rm, writeFile } from 'node:fs/promises';
+import { mkdtempSync } from 'node:fs';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually, freePort } from '@kubelab/component-base/testing';
@@ -31,7 +31,11 @@ export class ComposeLab {
   /** Chooses a project name and free ports in `.env`, as a user would. */
   static async create(): Promise<ComposeLab> {
     const lab = new ComposeLab();
-    copyFileSync(join(ROOT, 'docker-compose.yml'), join(lab.folder, 'docker-compose.yml'));
+    let file = await readFile(join(ROOT, 'docker-compose.yml'), 'utf8');
+    // No variable changes the ports of etcd.
+    for (const port of file.match(/:\d+:2379$/gm) ?? [])
+      file = file.replace(port, `:${await freePort()}:2379`);
+    await writeFile(join(lab.folder, 'docker-compose.yml'), file);
 
     const socket = process.env.DOCKER_HOST?.replace('unix://', '') ?? '/var/run/docker.sock';
     const lines = [`COMPOSE_PROJECT_NAME=${lab.project}`, `DOCKER_SOCKET=${socket}`];
