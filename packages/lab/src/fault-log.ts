@@ -1,7 +1,7 @@
 /** Logs operations on a lab's members, so that recordings can show them and the stopwatch can time them. */
 import { randomUUID } from 'node:crypto';
 import { rmSync, unwatchFile, watch, watchFile } from 'node:fs';
-import { appendFile, mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { appendFile, lchown, mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { attempt, harmless, ifMissing } from '@kubelab/component-base/errors';
@@ -22,6 +22,8 @@ export interface LoggedFault {
 const FILE = 'faults.jsonl';
 /** When the file exceeds this size, its older half is dropped. */
 const BYTES_MAX = 1024 * 1024;
+/** With more members, the first one says little about the recovery, and timing it would slow down a large lab. */
+const TIMED_MEMBERS_MAX = 3;
 const ifUnwritable = harmless('these files only annotate timelines, and operations must work on a full disk');
 
 /**
@@ -35,13 +37,11 @@ export async function logFault(
   work?: () => Promise<unknown>,
 ): Promise<void> {
   const names = members.map(({ name }) => name);
+  const isFault = operation === 'kill' || operation === 'pause' || operation === 'cut';
   // Stopping several members is usually the end of the whole lab.
-  const isTimed =
-    operation === 'kill' ||
-    operation === 'pause' ||
-    operation === 'cut' ||
-    (operation === 'stop' && names.length === 1);
-  const settle = isTimed && names[0] !== undefined ? await announce(images, operation, names[0]) : undefined;
+  const isTimed = isFault ? names.length <= TIMED_MEMBERS_MAX : operation === 'stop' && names.length === 1;
+  const settle =
+    isTimed && names[0] !== undefined ? await announce(images, operation as Operation, names[0]) : undefined;
 
   const fault: LoggedFault = { atMs: Date.now(), operation, members: names };
   try {
@@ -173,6 +173,10 @@ export async function publishStopwatches<Timing>(
 ): Promise<void> {
   const path = join(images, STOPWATCH_FILE);
   await writeFile(`${path}.new`, JSON.stringify(content));
+  // In a container lab, the stopwatch runs as root.
+  const { uid, gid } = await stat(images);
+  if (process.getuid?.() === 0)
+    await lchown(`${path}.new`, uid, gid).catch(harmless('the user can still read and delete it'));
   await rename(`${path}.new`, path);
 }
 

@@ -14,8 +14,8 @@ export interface TimerDeps {
 }
 
 const TICK_MS = 40;
-/** A stopwatch that has run this long is less precise, because it may be blocked for minutes. */
-const SLOW = { afterMs: 30_000, tickMs: 250 };
+/** Each step examines every pod, so a stopwatch that runs for long, or in a large cluster, is less precise. */
+const SLOW = { afterMs: 30_000, podCount: 3000, tickMs: 250 };
 /** Reading the members starts a process in a container lab, so it is done less often. */
 const MEMBERS_MS = 500;
 /** A member may still look healthy for this long after the operation, as a static pod that is being stopped does. */
@@ -108,7 +108,9 @@ export class FaultTimer {
     );
     while (!this.isOver) {
       await this.#step(look, member);
-      await clock.sleep(this.#elapsedMs() < SLOW.afterMs ? TICK_MS : SLOW.tickMs, this.#stop.signal);
+      const isSlow =
+        this.#elapsedMs() > SLOW.afterMs || (this.#watch?.memory.earlier.size ?? 0) > SLOW.podCount;
+      await clock.sleep(isSlow ? SLOW.tickMs : TICK_MS, this.#stop.signal);
     }
   }
 
