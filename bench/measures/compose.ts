@@ -29,6 +29,7 @@ async function secondsOf(work: () => Promise<unknown>): Promise<number> {
 export const demo: Measure = {
   name: 'demo',
   summary: 'time of "kubelab demo" in a new lab',
+  isOnlyByName: true,
   async run(context) {
     const driver = realDriver(context.drivers);
     if (driver === undefined) return [{ what: 'demo', unit: 's', skipped: 'no driver can run containers' }];
@@ -48,6 +49,7 @@ export const demo: Measure = {
 export const compose: Measure = {
   name: 'compose',
   summary: 'time of "docker compose up", the demo, and commands in a container',
+  isOnlyByName: true,
   async run(context) {
     const skipped = await composeUnavailable();
     if (skipped !== false) return [{ what: 'Compose', unit: 's', skipped }];

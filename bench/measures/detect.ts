@@ -31,6 +31,7 @@ const SUMMARY =
 export const detect: Measure = {
   name: 'detect',
   summary: SUMMARY,
+  isOnlyByName: true,
   async run(context) {
     const skipped = context.drivers.get('netns');
     if (skipped !== undefined) return [{ what: 'netns', unit: 's', skipped }];
@@ -43,6 +44,7 @@ export const detect: Measure = {
 export const detectCompose: Measure = {
   name: 'detect-compose',
   summary: `${SUMMARY}, with Compose`,
+  isOnlyByName: true,
   async run(context) {
     const skipped = await composeUnavailable();
     if (skipped !== false) return [{ what: 'Compose', unit: 's', skipped }];
