@@ -45,6 +45,8 @@ suite('input that exceeds a limit is rejected', () => {
   before(async () => {
     const small = ['--driver=hollow', '--nodes=1', '--etcd=1', '--apiservers=1', '--timings=kubernetes'];
     await lab.ok(['up', ...small], { ...CAPPED, timeoutMs: 180_000 });
+    // The tests compare the images folder, to which the supervisor adds this file soon after its start.
+    await eventually('the stopwatch runs', () => read('images/stopwatch.json'), 60_000);
     session = open();
   });
   after(async () => {
