@@ -248,8 +248,11 @@ function comparePods(a: PodObject, b: PodObject): number {
   );
 }
 
+/** `localeCompare` with options would create a collator for each comparison. */
+const BY_NUMBER = new Intl.Collator(undefined, { numeric: true });
+
 function compareNodes(a: NodeObject, b: NodeObject): number {
-  return a.metadata.name.localeCompare(b.metadata.name, undefined, { numeric: true });
+  return BY_NUMBER.compare(a.metadata.name, b.metadata.name);
 }
 
 function litPods(choice: Lit | undefined, pods: readonly PodObject[]): ReadonlySet<string> | undefined {
