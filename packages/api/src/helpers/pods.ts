@@ -84,3 +84,6 @@ export function builtInContainer({
 export function isMirrorPod(pod: AnyPod): boolean {
   return pod.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined;
 }
+
+/** The annotation of metrics from hollow nodes. They run no processes, so their usage is declared, not measured. */
+export const DECLARED_USAGE = 'kubelab.dev/usage';

@@ -7,7 +7,7 @@ import {
   Pod,
   type ResourceType,
 } from '@kubelab/api';
-import { memberPodId } from '@kubelab/api/pods';
+import { DECLARED_USAGE, memberPodId } from '@kubelab/api/pods';
 import type { Lookup } from '../objects/lookup.ts';
 import type { Call } from '../registry/call.ts';
 import type { Handlers } from '../registry/dispatch.ts';
@@ -16,8 +16,7 @@ import { waitOutside } from '../request/outside-waits.ts';
 import { METRICS_GROUP } from './kinds.ts';
 import type { Summary, Usage, UsageReader } from './usage.ts';
 
-/** Marks metrics from hollow (simulated) nodes. These nodes run no processes, so their usage is declared rather than measured. */
-const DECLARED = { 'kubelab.dev/usage': 'declared: the node is hollow, its containers have no processes' };
+const DECLARED = { [DECLARED_USAGE]: 'declared: the node is hollow, its containers have no processes' };
 const HOLLOW_RUNTIME = 'hollow://';
 /** The `window` of a metrics object: the interval over which the kubelets measure usage. */
 const WINDOW = '10s';

@@ -1,6 +1,6 @@
 /** Examines the programs in a pod: their logs, sockets, CPU use and the addresses that they call. */
-import type { ContainerStatus, Pod, Service } from '@kubelab/api';
-import { builtInContainer, isMemberPod, isPodReady } from '@kubelab/api/pods';
+import type { ContainerStatus, KubeObject, Pod, Service } from '@kubelab/api';
+import { builtInContainer, DECLARED_USAGE, isMemberPod, isPodReady } from '@kubelab/api/pods';
 import { cpuMillis } from '@kubelab/api/quantity';
 import type { ListeningSocket } from '../path/sockets.ts';
 import { type Call, checkAddresses } from './addresses.ts';
@@ -139,7 +139,7 @@ async function serverErrors(
   return undefined;
 }
 
-interface PodMetrics {
+interface PodMetrics extends KubeObject {
   readonly containers: readonly { readonly name: string; readonly usage: { readonly cpu?: string } }[];
 }
 
@@ -151,6 +151,8 @@ export async function whyThrottled(
   const limit = pod.spec.containers.find(({ name }) => name === status.name)?.resources?.limits?.['cpu'];
   if (limit === undefined || !look.isLive || status.state?.running === undefined) return undefined;
   const metrics = await look.optional(look.get<PodMetrics>(POD_METRICS, pod.metadata.name));
+  if (metrics?.metadata.annotations?.[DECLARED_USAGE] !== undefined) return undefined;
+
   const used = cpuMillis(metrics?.containers.find(({ name }) => name === status.name)?.usage.cpu ?? 0);
   if (cpuMillis(limit) === 0 || used < 0.9 * cpuMillis(limit)) return undefined;
   const next = 'Raise `resources.limits.cpu`, run more replicas, or find out what keeps the program busy.';
