@@ -1,5 +1,5 @@
 /**
- * Serves the image cache to kubelets. docs/adr/0077-image-cache.md explains the design.
+ * Serves the image cache to kubelets. docs/internals/adr/0077-image-cache.md explains the design.
  *
  * - `/v1/cache/resolve?name=&architecture=&mirrors=` asks the registry for the image's digest. It returns
  *   `{digest, cached, cachedManifest, problem, skippedMirrors}`, or 404 and `{problem}` if the node must pull the

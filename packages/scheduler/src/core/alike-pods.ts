@@ -1,7 +1,7 @@
 /**
  * Caches plugin results for unchanged nodes. This pays off because similar pods usually arrive one after another, and scheduling a pod
  * changes only one node. If a plugin declares its inputs in `dependsOn`, its results are reused when the next pod has the same inputs. The
- * cache only saves CPU time and never changes a decision (docs/adr/0057-per-pod-cost.md).
+ * cache only saves CPU time and never changes a decision (docs/internals/adr/0057-per-pod-cost.md).
  */
 import type { ClusterView, FilterPlugin, Profile, Rejection, ScorePlugin } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';
