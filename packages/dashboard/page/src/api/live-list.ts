@@ -18,7 +18,7 @@ export interface Column {
 }
 
 export interface Row extends KubeObject {
-  readonly cells: readonly unknown[];
+  readonly cells?: readonly unknown[];
 }
 
 /** A list or a Table. */
@@ -58,6 +58,9 @@ const RETRY_MS = 1000;
 const RELIST_MS = 100;
 /** Permissions rarely change while the dashboard is open, so a forbidden list is retried less often. */
 const REFUSED_RETRY_MS = 15_000;
+/** The error of a kind that cannot be watched, such as metrics. Its list is read again at intervals. */
+const NO_WATCH = /does not allow this method|watch is not supported/;
+const POLL_MS = 2000;
 const REFUSALS = [401, 403];
 /** Keep watching a list this long after it is no longer shown, because users often go back to the previous view. */
 const LINGER_MS = 5000;
@@ -155,6 +158,7 @@ class LiveList {
     const onEnd = (why: string) => {
       this.#stream = undefined;
       if (why === '') this.#retry = setTimeout(() => this.#watch(signal), RELIST_MS);
+      else if (NO_WATCH.test(why)) this.#retry = setTimeout(() => void this.#list(signal), POLL_MS);
       else this.#fail(new ApiError(0, undefined, why), signal);
     };
     const query = `watch=1&allowWatchBookmarks=true&resourceVersion=${this.#revision}`;

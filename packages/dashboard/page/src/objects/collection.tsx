@@ -1,6 +1,6 @@
 import { plainText } from '@kubelab/inspect/plain-text';
 import { useMemo } from 'preact/hooks';
-import { AS_TABLE, type Row } from '../api/live-list.ts';
+import { AS_TABLE, type Column, type Row } from '../api/live-list.ts';
 import { moment } from '../api/moment.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
@@ -24,6 +24,8 @@ interface Props {
 
 const ROWS_AT_ONCE = 200;
 const CELL_CHARACTERS_MAX = 160;
+/** An aggregated API may answer with plain objects instead of a Table. */
+const ONLY_NAME: readonly Column[] = [{ name: 'Name', priority: 0 }];
 const NAMES = new Intl.Collator(undefined, { numeric: true });
 
 /** Lists the objects of a kind, with the columns that kubectl prints. */
@@ -45,7 +47,7 @@ export function Collection({ kind, chosen, query, onFilter }: Props) {
   const mayCreate =
     useCan({ verb: 'create', group, resource, namespace: place }) && kind.verbs.includes('create');
   const hasNamespaces = kind.namespaced && namespace === '';
-  const columns = (table.columns ?? [])
+  const columns = (table.isLoaded && !table.columns?.length ? ONLY_NAME : (table.columns ?? []))
     .map((column, i) => ({ ...column, i }))
     .filter(({ priority }) => !priority);
   const command = commandLine(
@@ -107,7 +109,7 @@ export function Collection({ kind, chosen, query, onFilter }: Props) {
             </tr>
           </thead>
           <tbody>
-            {rows.map(({ cells, metadata }) => (
+            {rows.map(({ metadata, cells = [] }) => (
               <tr key={`${metadata.namespace}/${metadata.name}`}>
                 {hasNamespaces && <td class="quiet">{metadata.namespace}</td>}
                 {columns.map(({ i }) => (
@@ -150,7 +152,7 @@ function byName({ metadata: a }: Row, { metadata: b }: Row): number {
 function filterRows(rows: readonly Row[], text: string): readonly Row[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   if (words.length === 0) return rows;
-  return rows.filter(({ cells, metadata }) => {
+  return rows.filter(({ metadata, cells = [metadata.name] }) => {
     const all = `${metadata.namespace ?? ''} ${cells.map(cellText).join(' ')}`.toLowerCase();
     return words.every((word) => all.includes(word));
   });
