@@ -11,8 +11,9 @@ import { type Lookup, subjectOf } from './rules.ts';
 /** A tolerance for a late Lease renewal, and for a browser's clock skew. */
 const LEASE_SLACK_MS = 5000;
 
+/** A component without leader election may keep a Lease only for its annotations. It has no duration, and never expires. */
 export function hasExpired(lease: Lease | undefined, nowMs: number): boolean {
-  const { renewTime, leaseDurationSeconds = 0 } = lease?.spec ?? {};
+  const { renewTime, leaseDurationSeconds = Infinity } = lease?.spec ?? {};
   return nowMs - Date.parse(renewTime ?? '') > leaseDurationSeconds * 1000 + LEASE_SLACK_MS;
 }
 
@@ -81,7 +82,7 @@ async function allStopped(look: Lookup): Promise<Lease[] | undefined> {
 
   // A kubelet renews its Lease four times per duration.
   const nodes = await look.in('kube-node-lease').list<Lease>(LEASES);
-  const isOverdue = ({ spec: { renewTime = '', leaseDurationSeconds = 0 } }: Lease) =>
+  const isOverdue = ({ spec: { renewTime = '', leaseDurationSeconds = Infinity } }: Lease) =>
     look.nowMs - Date.parse(renewTime) > leaseDurationSeconds * 500;
   if (!nodes.every(isOverdue)) return undefined;
 
