@@ -70,6 +70,50 @@ suite('the lesson controls in the dashboard', {
       await shows('date > /www/time.txt');
     });
 
+    test('a clicked command is not typed into an editor or a half-typed line', async () => {
+      const refusal = page.getByText('The command was not run');
+      await page.keyboard.type('clear; vi notes\n');
+      await shows('~');
+      await button('Run: cat duo.yaml').click();
+      await refusal.waitFor();
+      await page.keyboard.type(':q\n', { delay: 100 });
+      await shows('controlplane:');
+
+      await page.keyboard.type('echo half');
+      await refusal.waitFor({ state: 'detached' });
+      await button('Run: cat duo.yaml').click();
+      await refusal.waitFor();
+      await page.keyboard.press('Enter');
+      await shows(/^half\s*$/);
+    });
+
+    test('the keyboard can leave and pass the terminal, and wide output fits at 1,280 pixels', async (t) => {
+      const focused = page.locator('.lesson-dock .xterm.focus');
+      await page.keyboard.press('Shift+Tab');
+      await focused.waitFor({ state: 'detached' });
+      await page.keyboard.press('Tab');
+      await focused.waitFor();
+      await page.keyboard.press('Tab');
+      await focused.waitFor({ state: 'detached' });
+
+      t.after(() => page.setViewportSize({ width: 1440, height: 900 }));
+      await page.setViewportSize({ width: 1280, height: 800 });
+      await page.locator('.lesson-dock .xterm').click();
+      await page.keyboard.type('clear; sleep 2; echo "columns $(stty size | cut -d " " -f 2)"\n');
+      await shows(/columns 1[4-6]\d/);
+    });
+
+    test('a double click moves one page, and an earlier step can be read again', async () => {
+      const { x = 0, y = 0 } = (await button('Skip').boundingBox()) ?? {};
+      await button('Skip').click();
+      await page.waitForTimeout(250);
+      await page.mouse.click(x + 10, y + 10);
+      await page.getByText('Step 2 of 3').waitFor();
+      await button('Previous').click();
+      await page.getByText('Step 1 of 3').waitFor();
+      await page.locator('.lesson-dock .xterm').click();
+    });
+
     test('a second terminal has its own shell, and the visible one receives the keystrokes', async () => {
       await page.keyboard.type('clear; which=first\n');
       await button('New terminal').click();
@@ -149,7 +193,26 @@ suite('the lesson controls in the dashboard', {
         await answering(false, () => page.getByRole('button', { name: /^Labels/ }).click()),
         /Leave "A Pod/,
       );
+      assert.ok(
+        await page
+          .getByRole('button', { name: /Needs Docker/ })
+          .first()
+          .isDisabled(),
+      );
       await button('Back').click();
+    });
+
+    test('the lesson comes back after the lab or the dashboard was stopped', async () => {
+      await lab.ok(['stop']);
+      await lab.ok(['start'], { timeoutMs: 400_000 });
+      await page.reload();
+      await page.getByText('Step 1 of 3').waitFor();
+      await shows('controlplane:');
+
+      await lab.ok(['stop', 'dashboard-1']);
+      await lab.ok(['learn', 'pods']);
+      await page.reload();
+      await page.getByText('Step 1 of 3').waitFor();
     });
 
     test("a link to kubelab's code expands to show the referenced lines", async () => {
@@ -166,9 +229,12 @@ suite('the lesson controls in the dashboard', {
 
     test('another lesson can be started from the lesson list, and the "Again" button restores that lesson\'s files', async () => {
       await button('All lessons').click();
-      await page.getByRole('button', { name: /^Two writers/ }).click();
+      const choose = () => page.getByRole('button', { name: /^Two writers/ }).click();
+      assert.match(await answering(true, choose), /moves your files/);
       await page.getByRole('heading', { name: /^Two writers/ }).waitFor();
       await shows('controlplane:');
+      await page.keyboard.type('head -n 1 /run/lesson/earlier/pods-*/root/duo.yaml\n');
+      await shows('# edited');
       await page.keyboard.type('rm race; echo "removed $?"\n');
       await shows('removed 0');
       assert.match(await answering(true, () => button('Again').click()), /Restart this lesson/);
@@ -224,7 +290,7 @@ suite('the lesson controls in the dashboard', {
     await page.getByRole('heading', { name: 'Lesson two' }).waitFor();
     await button('Next').waitFor();
     await button('All lessons').click();
-    await page.getByRole('button', { name: /^Two writers/ }).click();
+    await answering(true, () => page.getByRole('button', { name: /^Two writers/ }).click());
     await page.getByRole('heading', { name: /^Two writers/ }).waitFor();
     await button('Next').click();
     await button('Hint').click();

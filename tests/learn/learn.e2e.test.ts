@@ -139,6 +139,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     await page.keyboard.type('k get no node0\t');
     await terminal.getByText('k get no node01').waitFor();
     await page.keyboard.press('Enter');
+    await terminal.getByText('VERSION').waitFor();
     await click('Next');
     await page.locator('[data-verb=Run], .lesson-run').first().click();
     await terminal.getByText('kubectl').first().waitFor();

@@ -2,7 +2,7 @@
 export { REPORTS } from './core/progress.ts';
 export { type Driver, oneLine } from './core/risks.ts';
 export { terminalText } from './core/terminal-text.ts';
-export { requirementsOf } from './lacks.ts';
+export { needsSystemd, requirementsOf } from './lacks.ts';
 export {
   foldersNamed,
   followingFolder,
@@ -12,7 +12,7 @@ export {
   readLesson,
 } from './lesson.ts';
 export { KIT } from './machine.ts';
-export { begin, check, help, isUnderWay, next, requireCurrent, requireIdle } from './player.ts';
+export { back, begin, check, help, isUnderWay, next, repeat, requireCurrent, requireIdle } from './player.ts';
 export { addTrusted, readPlace, readProgress, writePlace } from './records.ts';
 export { firstMachine, type Host } from './stage.ts';
 export { needsConsent, noticeFor } from './trust.ts';

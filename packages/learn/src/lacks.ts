@@ -1,5 +1,6 @@
 /** Compares what a lesson needs with what its lab has. */
 import { join } from 'node:path';
+import { attempt } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { type EngineSettings, readEngineSettings } from '@kubelab/lab/folder';
 import { ImageStore, normalizeImage } from '@kubelab/lab/images';
@@ -33,6 +34,11 @@ export function requirementsOf(lesson: Lesson): Needs {
       .map(({ bytes }) => bytes.toString('utf8', 0, ASSET_BYTES_READ)),
   ];
   return needsOf(code.join('\n'), lesson.pages.flatMap(({ text }) => read(text)).join('\n'));
+}
+
+export function needsSystemd(lesson: Lesson): boolean {
+  // Ignore unreadable files. The error is reported later, when the lesson is prepared.
+  return attempt(() => requirementsOf(lesson).systemd.length > 0) ?? false;
 }
 
 /** Returns one sentence for each lesson requirement that the lab does not meet. */

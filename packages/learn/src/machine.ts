@@ -96,7 +96,7 @@ export class Machine {
   }
 
   /** Installs the tools on the node and cleans up after the previous lesson. `programs` maps command names to programs on the host. */
-  async renew(programs: Readonly<Record<string, string>>): Promise<void> {
+  async renew(programs: Readonly<Record<string, string>>, keptAs = ''): Promise<void> {
     const { plan } = this.#lab;
     if (!(await this.isUsable()))
       throw new Error(
@@ -119,9 +119,12 @@ export class Machine {
     const { text, server } = await lessonAccess(this.#lab);
     kit.entry({ name: 'kubeconfig', mode: 0o600 }, kubeconfigWithin(text, plan.name, server));
     kit.finalize();
-    const unpack = 'mkdir -p "$0" && tar -xf - -C "$0" && exec sh "$0/renew.sh"';
+    const unpack = 'mkdir -p "$0" && tar -xf - -C "$0" && exec sh "$0/renew.sh" "$1"';
     this.#require(
-      await outcomeOf(await this.#onNode(['sh', '-c', unpack, `${this.#folder}/kit`]), await buffer(kit)),
+      await outcomeOf(
+        await this.#onNode(['sh', '-c', unpack, `${this.#folder}/kit`, keptAs]),
+        await buffer(kit),
+      ),
     );
   }
 

@@ -1,8 +1,9 @@
 /** Guides a learner through a lesson and records the progress. All state is in files, because the command line and the tutor share it. */
+import { basename } from 'node:path';
 import { realClock, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import type { TextNode } from '@kubelab/ui-common/lesson';
-import { type StepProgress, withStep } from './core/progress.ts';
+import { progressOf, type StepProgress, withStep } from './core/progress.ts';
 import type { Page } from './core/scenario.ts';
 import type { Help } from './core/step-text.ts';
 import { followingFolder, type Lesson, readLesson } from './lesson.ts';
@@ -12,6 +13,9 @@ import { askCheck, enterPage, firstMachine, type Host, prepareLesson, type Verdi
 
 /** The wait is limited, because a background script may run forever. */
 const WAITS = { backgroundMs: 30_000, afterFailureMs: 10_000 };
+
+/** A failing check adds the time spent to the progress at this interval, because the learner may never return. */
+const TIME_RECORD_MS = 30_000;
 
 /** A PID that no process can have. It is used to mark a preparation as interrupted. */
 const NO_PROCESS = 2 ** 31 - 1;
@@ -68,6 +72,7 @@ export async function begin(lab: OpenLab, lesson: Lesson, host: Host): Promise<v
   requireIdle(lab);
   // Report an unreadable progress file now, rather than when the learner passes the first step.
   readProgress();
+  const previous = readPlace(lab.folder);
   const place = {
     version: 1,
     folder: lesson.folder,
@@ -77,7 +82,18 @@ export async function begin(lab: OpenLab, lesson: Lesson, host: Host): Promise<v
   } as const;
   const first = { ...place, pageIndex: 0, shownMs: 0, found: '', helps: [] };
   using _mark = markPreparing(lab, first);
-  await showPage(lab, lesson, { ...first, lacks: await prepareLesson(lab, lesson, host) }, host);
+  await showPage(
+    lab,
+    lesson,
+    { ...first, lacks: await prepareLesson(lab, lesson, host, previous && keptName(previous)) },
+    host,
+  );
+}
+
+/** Returns the name of the folder that keeps the learner's files from an attempt, such as `pods-0105-210359`. */
+function keptName({ folder, round }: Place): string {
+  const time = new Date(Number(round)).toISOString().slice(5, 19).replaceAll(/[-:]/g, '').replace('T', '-');
+  return `${basename(folder).replaceAll(/[^\w.-]/g, '_')}-${time}`;
 }
 
 /** Runs the step's check, unless it has already passed. Returns undefined if the page has no check, or the lab cannot run it. */
@@ -95,6 +111,8 @@ export async function check(lab: OpenLab): Promise<Verdict | undefined> {
   if (now.place.passed.includes(place.pageIndex)) return { isDone: true, found: now.place.found };
   const found = { ...now.place, found: verdict.found };
   if (verdict.isDone) writePlace(lab.folder, pass({ ...now, place: found }));
+  else if (realClock.now() - found.shownMs > TIME_RECORD_MS)
+    writePlace(lab.folder, addTime({ ...now, place: found }));
   else if (verdict.found !== now.place.found) writePlace(lab.folder, found);
   return verdict;
 }
@@ -127,9 +145,30 @@ export async function next(
     const following = followingFolder(lesson);
     return following === undefined ? 'end' : begin(lab, readLesson(following), host).then(() => undefined);
   }
-  const place = page.verify === undefined ? pass(current) : current.place;
-  await showPage(lab, lesson, { ...place, pageIndex: place.pageIndex + 1 }, host);
+  const place = page.verify === undefined ? pass(current) : addTime(current);
+  const onward = { ...place, pageIndex: place.pageIndex + 1, found: '', helps: [] };
+  // Scripts may not work twice, so they do not run again after the learner has gone back.
+  if (onward.pageIndex <= (place.reachedIndex ?? 0)) writePlace(lab.folder, onward);
+  else await showPage(lab, lesson, onward, host);
   return undefined;
+}
+
+/** Moves to the previous page, and leaves the cluster as it is. */
+export function back(lab: OpenLab): void {
+  const current = requireCurrent(lab);
+  const { pageIndex, reachedIndex = 0 } = current.place;
+  if (pageIndex === 0)
+    throw new UsageError('this is the first page of the lesson', 'run "kubelab learn next"');
+  const moved = { pageIndex: pageIndex - 1, reachedIndex: Math.max(reachedIndex, pageIndex) };
+  writePlace(lab.folder, { ...addTime(current), ...moved, found: '', helps: [] });
+}
+
+/** Runs the scripts of the current page again, and makes its check count again. */
+export async function repeat(lab: OpenLab, host: Host): Promise<void> {
+  const current = requireCurrent(lab);
+  const place = addTime(current);
+  const passed = place.passed.filter((index) => index !== place.pageIndex);
+  await showPage(lab, current.lesson, { ...place, passed }, host);
 }
 
 async function showPage(lab: OpenLab, lesson: Lesson, place: Place, host: Host): Promise<void> {
@@ -156,12 +195,16 @@ function markPreparing({ folder }: OpenLab, place: Place): Disposable {
 }
 
 function pass(current: Current): Place {
-  const { place } = current;
-  record(current, {
-    passedAt: new Date().toISOString(),
-    seconds: Math.max(0, Math.round((realClock.now() - place.shownMs) / 1000)),
-  });
-  return { ...place, passed: [...place.passed, place.pageIndex] };
+  const place = addTime(current, { passedAt: new Date().toISOString() });
+  return { ...place, passed: [...new Set([...place.passed, place.pageIndex])] };
+}
+
+function addTime(current: Current, change?: StepProgress): Place {
+  const { lesson, page, place } = current;
+  const nowMs = realClock.now();
+  const { seconds = 0 } = progressOf(readProgress(), lesson.id, page);
+  record(current, { ...change, seconds: seconds + Math.max(0, Math.round((nowMs - place.shownMs) / 1000)) });
+  return { ...place, shownMs: nowMs };
 }
 
 function record({ lesson, page }: Current, change: StepProgress): void {

@@ -19,6 +19,9 @@ export interface Place {
   readonly pageIndex: number;
   /** The ID of the process that is preparing the current lesson page. */
   readonly preparingPid?: number | undefined;
+  /** The furthest page whose scripts have run. It is absent until the learner goes back. */
+  readonly reachedIndex?: number | undefined;
+  /** Since when the time on this page has not been added to the progress. */
   readonly shownMs: number;
   /** The indexes of the pages that the learner has passed since last starting the lesson. */
   readonly passed: readonly number[];

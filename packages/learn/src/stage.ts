@@ -1,12 +1,14 @@
 /**
  * Prepares a lab for a lesson and for each of its pages, and runs the pages' checks. Both the lesson player and `--verify` use this code.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTreeSync } from '@kubelab/component-base/remove-tree';
 import type { OpenLab } from '@kubelab/lab';
 import { describeLab, LESSON_NODES } from '@kubelab/lab/plan';
+import { EARLIER_FILES } from '@kubelab/ui-common/lesson';
 import type { Page } from './core/scenario.ts';
 import { requirementsOf, unmetRequirements } from './lacks.ts';
 import { isBuiltIn, type Lesson, readAssets, readLessonFile } from './lesson.ts';
@@ -51,12 +53,22 @@ export function firstMachine(lab: OpenLab): Machine | undefined {
   return describeLab(lab.plan).hasContainers ? new Machine(lab, LESSON_NODES[0]) : undefined;
 }
 
-/** Resets the cluster and the nodes, and copies the lesson's files. Returns the requirements that the lab does not meet. */
-export async function prepareLesson(lab: OpenLab, lesson: Lesson, host: Host): Promise<string[]> {
+/**
+ * Resets the cluster and the nodes, and copies the lesson's files. Returns the requirements that the lab does not
+ * meet. With `keptAs`, the learner's files are kept in a folder of that name.
+ */
+export async function prepareLesson(
+  lab: OpenLab,
+  lesson: Lesson,
+  host: Host,
+  keptAs?: string,
+): Promise<string[]> {
   const first = firstMachine(lab);
   const programs = await host.programs();
   // The previous lesson's processes are killed before the reset, because they may still write to the cluster.
-  await first?.renew(programs);
+  await first?.renew(programs, keptAs);
+  if (first !== undefined && keptAs !== undefined)
+    host.tell(`Your earlier files are now in ${EARLIER_FILES}/${keptAs} in the lab.\n`);
   host.startTutor();
   const needs = requirementsOf(lesson);
   if (first !== undefined) await host.install(needs.programs);
@@ -69,6 +81,10 @@ export async function prepareLesson(lab: OpenLab, lesson: Lesson, host: Host): P
   const { files } = readAssets(lesson);
   if (first === undefined) {
     const folder = join(playerFolder(lab.folder), 'files');
+    if (keptAs !== undefined && pathExists(folder)) {
+      cpSync(folder, `${folder}-${keptAs}`, { recursive: true });
+      host.tell(`Your earlier files are now in ${folder}-${keptAs}.\n`);
+    }
     removeTreeSync(folder);
     for (const { path, bytes } of files) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
@@ -79,7 +95,7 @@ export async function prepareLesson(lab: OpenLab, lesson: Lesson, host: Host): P
   const second = new Machine(lab, LESSON_NODES[1]);
   await Promise.all([
     first.place(files.filter(({ nodeIndex }) => nodeIndex === 0)),
-    second.renew(programs).then(() => second.place(files.filter(({ nodeIndex }) => nodeIndex === 1))),
+    second.renew(programs, keptAs).then(() => second.place(files.filter(({ nodeIndex }) => nodeIndex === 1))),
     lesson.cluster === undefined ? undefined : first.shapeCluster(lesson.cluster),
   ]);
   return lacks;

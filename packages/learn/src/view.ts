@@ -5,6 +5,7 @@ import type { CourseRow, CurrentLesson, LessonView } from '@kubelab/ui-common/le
 import { type LessonReport, type Progress, stepReport } from './core/progress.ts';
 import { stepsOf } from './core/scenario.ts';
 import type { Help } from './core/step-text.ts';
+import { needsSystemd } from './lacks.ts';
 import { followingFolder, type Lesson, lessonFolders, readLesson } from './lesson.ts';
 import { readPageText } from './page-text.ts';
 import { type Current, currentOf } from './player.ts';
@@ -19,20 +20,27 @@ export function reportOf(lesson: Lesson, progress: Progress): LessonReport {
   };
 }
 
+/** Finding out takes reading all of a lesson, and the tutor lists the course after every change. */
+const systemdByFolder = new Map<string, boolean>();
+
 export function courseRows(folders: readonly string[]): CourseRow[] {
   const progress = readProgress();
   return folders.map(readLesson).map((lesson) => {
     const { name, title, steps } = reportOf(lesson, progress);
     const passedCount = steps.filter(({ isPassed }) => isPassed).length;
-    return { name, title, description: lesson.description, stepCount: steps.length, passedCount };
+    const { folder, description } = lesson;
+    const needs = systemdByFolder.get(folder) ?? needsSystemd(lesson);
+    systemdByFolder.set(folder, needs);
+    return { name, title, description, stepCount: steps.length, passedCount, needsSystemd: needs };
   });
 }
 
 export function lessonView(lab: OpenLab): LessonView {
   const current = currentOf(lab);
-  const { hasContainers } = describeLab(lab.plan);
+  const { hasContainers, hasSystemd } = describeLab(lab.plan);
   return {
     course: courseRows(lessonFolders()),
+    hasSystemd,
     ownKubeconfig: hasContainers ? undefined : lab.folder.kubeconfig,
     current: current && { ...currentView(current, hasContainers), consent: consentFor(current, lab) },
   };

@@ -6,6 +6,7 @@ import { describeLab, DRIVER_NAMES, SETTINGS } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
 import { KUBELAB } from '@kubelab/lab/self';
 import {
+  back,
   begin,
   check,
   courseRows,
@@ -24,6 +25,7 @@ import {
   readLesson,
   readPlace,
   readProgress,
+  repeat,
   reportOf,
   REPORTS,
   requireCurrent,
@@ -53,9 +55,9 @@ interface Turn {
 
 export const learn = defineCommand({
   usage:
-    'learn [<lesson> | <folder> | check | hint | solution | next | again | shell] | --report | --verify <folder>...',
+    'learn [<lesson> | <folder> | check | hint | solution | next | back | repeat | again | shell] | --report | --verify <folder>...',
   summary:
-    'Lists the lessons, or starts one in a separate lab. Continue with "check", "hint", "solution", "next" and "again" (docs/lessons.md).',
+    'Lists the lessons, or starts one in a separate lab. Continue with "check", "hint", "solution", "next" and "back" (docs/lessons.md).',
   flags: {
     name: {
       type: 'string',
@@ -121,6 +123,8 @@ const VERBS = new Map<string, (turn: Turn) => Promise<number> | number>([
   ['hint', ({ lab }) => showHelp(lab, 'hint')],
   ['solution', ({ lab }) => showHelp(lab, 'solution')],
   ['next', nextPage],
+  ['back', previousPage],
+  ['repeat', ({ lab, host }) => repeat(lab, host).then(() => showCurrent(lab, false))],
   ['again', ({ lab, host }) => startLesson(lab, readLesson(readPlace(lab.folder)?.folder ?? ''), host)],
   ['shell', openShell],
 ]);
@@ -209,6 +213,11 @@ async function nextPage({ lab, host, options, skips }: Turn): Promise<number> {
     print('That was the last lesson.', `"${learnCommand(lab.plan.name, '--report')}" shows your progress.`);
   else print(`Not yet: ${obstacle.found}\n"${learnCommand(lab.plan.name, 'next --skip')}" skips this step.`);
   return obstacle === 'end' ? 0 : 1;
+}
+
+function previousPage({ lab }: Turn): Promise<number> {
+  back(lab);
+  return showCurrent(lab, false);
 }
 
 async function openShell({ lab, rest }: Turn): Promise<number> {

@@ -20,7 +20,9 @@ export const start = defineCommand({
   async run({ flags, words }) {
     const lab = await openLab(flags.name);
     if (words.length === 0) {
-      await printStarted(await startLab(lab, terminalReporter()));
+      const started = await startLab(lab, terminalReporter());
+      if (started.lab.plan.isForLessons) (await import('../learn/lesson-lab.ts')).resumeTutor(started.lab);
+      await printStarted(started);
       return;
     }
     const members = requireMembers(lab.plan, words);

@@ -1,5 +1,15 @@
 /** The handlers for the buttons in the dashboard's lesson pane. They run in the tutor process. */
-import { begin, foldersNamed, help, isUnderWay, next, readLesson, readPlace } from '@kubelab/learn';
+import {
+  back,
+  begin,
+  foldersNamed,
+  help,
+  isUnderWay,
+  next,
+  readLesson,
+  readPlace,
+  repeat,
+} from '@kubelab/learn';
 import type { Press } from '@kubelab/learn/tutor';
 import { SILENT } from '../reporter.ts';
 import { hostOf, type LessonLabOptions, runningLab } from './lesson-lab.ts';
@@ -12,6 +22,8 @@ export function buttonsOf(given: LessonLabOptions): Press {
     const host = { ...hostOf(lab, options), tell };
     if (button === 'next') return typeof (await next(lab, host, { skips })) !== 'object';
     if (button === 'hint' || button === 'solution') help(lab, button);
+    else if (button === 'back') back(lab);
+    else if (button === 'repeat') await repeat(lab, host);
     else if (button === 'again') await begin(lab, readLesson(readPlace(lab.folder)?.folder ?? ''), host);
     else {
       const lesson = readLesson(foldersNamed(button)[0] ?? '');

@@ -9,7 +9,7 @@ import { LabFolder, type OpenLab } from '@kubelab/lab';
 import { discoverEngine, obstacleOf, threadedObstacle, WAKING_MS } from '@kubelab/lab/docker';
 import type { Obstacle } from '@kubelab/lab/plan';
 import { describeLab, DRIVER_NAMES, workTogether } from '@kubelab/lab/plan';
-import { isBuiltIn, type Lesson, oneLine, readPlace, requirementsOf, writePlace } from '@kubelab/learn';
+import { isBuiltIn, type Lesson, needsSystemd, oneLine, readPlace, writePlace } from '@kubelab/learn';
 
 export const DEFAULT_LAB = 'learn';
 const SUFFIX = '-systemd';
@@ -93,11 +93,6 @@ function allowsSystemd(driver: string | undefined): boolean {
     workTogether({ driver: each, init: 'systemd' }),
   );
   return driver === undefined || able.includes(driver);
-}
-
-function needsSystemd(lesson: Lesson): boolean {
-  // Ignore unreadable files. The error is reported later, when the lesson is prepared.
-  return attempt(() => requirementsOf(lesson).systemd.length > 0) ?? false;
 }
 
 async function systemdObstacle({ name, driver }: Named): Promise<Obstacle | undefined> {

@@ -2,9 +2,17 @@
 import { realpath } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage, harmless, UsageError } from '@kubelab/component-base';
-import { LabFolder, openFolder, type OpenLab, requireMember, setDown } from '@kubelab/lab';
+import {
+  LabFolder,
+  type MemberStatus,
+  openFolder,
+  type OpenLab,
+  operate,
+  requireMember,
+  setDown,
+} from '@kubelab/lab';
 import { takeCreationLock } from '@kubelab/lab/folder';
-import { describeLab, LESSON_NODES, type MemberPlan } from '@kubelab/lab/plan';
+import { describeLab, LESSON_NODES, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { findProgram } from '@kubelab/lab/processes';
 import { FIRST_READY } from '@kubelab/lab/saves';
 import { ensureTutor, firstMachine, type Host, type Lesson, readPlace } from '@kubelab/learn';
@@ -56,8 +64,8 @@ export async function findLessonLab({ name, driver }: LessonLabOptions): Promise
 }
 
 /**
- * Creates the lab if it does not exist, and starts it if it is stopped. Members that a lesson has killed stay down. If any of `lessons`
- * need consent, the user is asked first.
+ * Creates the lab if it does not exist, and starts it if it is stopped. Members that a lesson has killed stay down, except the
+ * dashboard. If any of `lessons` need consent, the user is asked first.
  */
 export async function runningLab(
   options: LessonLabOptions,
@@ -72,9 +80,12 @@ export async function runningLab(
   const state = states.get(node.name)?.state ?? 'down';
   if (otherVersion(lab.plan, states) === undefined) {
     if (state === 'paused') await lab.driver.resume(lab, node);
-    if (state !== 'down') return lab;
-    if (lab.state.down.length > 0 && [...states.values()].some((each) => each.state !== 'down'))
-      return startNode(lab, node, report);
+    const isPartlyUp =
+      lab.state.down.length > 0 && [...states.values()].some((each) => each.state !== 'down');
+    if (state !== 'down' || isPartlyUp) {
+      await startDashboard(lab, states, report);
+      return state === 'down' ? startNode(lab, node, report) : lab;
+    }
   }
 
   report.info(`Starting the lab "${lab.plan.name}" for lessons. The first start takes the longest.`);
@@ -91,6 +102,20 @@ export async function runningLab(
   return openFolder(lab.folder);
 }
 
+async function startDashboard(
+  lab: OpenLab,
+  states: ReadonlyMap<string, MemberStatus>,
+  report: Reporter,
+): Promise<void> {
+  for (const member of membersOf(lab.plan, 'dashboard')) {
+    const { state, isCut = false } = states.get(member.name) ?? {};
+    if (isCut) await operate(lab, [member], 'reconnect');
+    if (state === 'running' || state === 'restarting') continue;
+    report.info(`Starting ${member.name}, which shows the lesson.`);
+    await (await import('../operations/restart.ts')).startAndAwait(lab, [member], report);
+  }
+}
+
 /** Starts only the node that runs the terminal. It does not wait for Ready, because the lesson may have stopped the API server. */
 async function startNode(lab: OpenLab, node: MemberPlan, report: Reporter): Promise<OpenLab> {
   report.info(`Starting ${node.name}, which runs the lesson's terminal and checks.`);
@@ -105,6 +130,11 @@ async function startNode(lab: OpenLab, node: MemberPlan, report: Reporter): Prom
     await delay(POLL_MS);
   }
   return openFolder(lab.folder);
+}
+
+/** Starts the process that serves the lesson to the dashboard, unless it is running. It exits when the lab stops. */
+export function resumeTutor({ folder, plan }: OpenLab): void {
+  ensureTutor(folder, [...THIS_COMMAND, 'learn', '--tutor', `--name=${plan.name}`]);
 }
 
 export function hostOf(lab: OpenLab, options: LessonLabOptions): Host {
@@ -126,8 +156,7 @@ export function hostOf(lab: OpenLab, options: LessonLabOptions): Host {
       for (const problem of await installOnNodes(lab, tools, { consent: yes ? 'yes' : 'ask' }))
         report.warn(`warning: ${problem}`);
     },
-    startTutor: () =>
-      ensureTutor(lab.folder, [...THIS_COMMAND, 'learn', '--tutor', `--name=${lab.plan.name}`]),
+    startTutor: () => resumeTutor(lab),
     async reset() {
       const { resetToSave } = await import('../operations/reset.ts');
       // Do not report what the reset repaired, because the previous lesson broke it on purpose.

@@ -34,7 +34,11 @@ export function showCourse(rows: readonly CourseRow[], lab: string, present: str
   print(
     table([
       ['LESSON', 'STEPS', 'TITLE'],
-      ...rows.map((row) => [oneLine(row.name), passed(row), row.title]),
+      ...rows.map((row) => [
+        oneLine(row.name),
+        passed(row),
+        row.title + (row.needsSystemd ? ' (needs Docker)' : ''),
+      ]),
     ]).trimEnd(),
     open === undefined
       ? ''
@@ -62,6 +66,7 @@ export function showPage(
       ...rows(lesson.check !== undefined, 'check', 'checks whether the step is done'),
       ...rows(lesson.hint !== undefined, 'hint', 'shows a hint'),
       ...rows(lesson.solution !== undefined, 'solution', 'shows the solution'),
+      ...rows(pageIndex > 1, 'back', 'returns to the previous step'),
       ...rows(
         !isLast || following !== undefined,
         'next',

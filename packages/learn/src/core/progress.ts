@@ -5,7 +5,7 @@ import { table } from '@kubelab/inspect/plain-text';
 export const PROGRESS_VERSION = 1;
 
 export interface StepProgress {
-  /** When the step was first passed. `seconds` is the time from first showing the step to passing it. */
+  /** When the step was first passed. `seconds` is the time spent on the step until then, or so far. */
   readonly passedAt?: string;
   readonly seconds?: number;
   /** Whether the learner asked for the hint or the solution before passing. */

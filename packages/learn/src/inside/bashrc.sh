@@ -14,7 +14,7 @@ _kubectl_words() {
   mapfile -t COMPREPLY < <(compgen -W "$(sed '/^:/d; s/[^[:alnum:]/:=.,_-]//g' <<<"$answers")" -- "$typed")
 }
 complete -o default -F _kubectl_words kubectl k
-complete -W 'status kill stop start pause resume cut reconnect logs why trace save saves reset learn check hint solution next again
+complete -W 'status kill stop start pause resume cut reconnect logs why trace save saves reset learn check hint solution next back repeat again
   node01 etcd-1 etcd-2 etcd-3 apiserver-1 scheduler-1 controller-manager-1' kubelab
 
 [ ! -f /run/lesson/runs/session ] || . /run/lesson/runs/session

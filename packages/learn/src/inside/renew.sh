@@ -1,5 +1,6 @@
 #!/bin/sh
-# Removes the previous lesson's processes and files from a node. Usage: renew.sh
+# Removes the previous lesson's processes and files from a node. Usage: renew.sh [NAME]
+# With NAME, the files of the home and temporary folders are first copied to /run/lesson/earlier/NAME.
 set -e
 lesson=${0%/kit/*}
 
@@ -13,6 +14,13 @@ done
 # On a node with systemd, a lesson uses the node's own folders (see enter.sh).
 files=$lesson/files
 [ ! -e "$lesson/kit/has-systemd" ] || files=
+
+if [ -n "${1:-}" ] && [ -d "$files/root" ]; then
+  mkdir -p "$lesson/earlier/$1"
+  cd "$files/"
+  find root home opt tmp var/tmp -xdev '(' -path root/.kube -o -path opt/cni -o -path opt/containerd ')' -prune -o \
+    '(' -type f -o -type l ')' -print0 2>/dev/null | tar -c --null -T - | tar -xp -C "$lesson/earlier/$1"
+fi
 
 # Empty these folders instead of deleting them, because open terminals have them mounted.
 for folder in "$files/root" "$files/home" "$lesson/files/opt" "$files/tmp" "$files/var/tmp" "$lesson/runs"; do

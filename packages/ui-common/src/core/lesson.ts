@@ -6,6 +6,9 @@ export const LESSON_PATH = '/lesson/';
 export const TUTOR_PATH = '/tutor';
 export const TUTOR_KEY_HEADER = 'x-kubelab-key';
 
+/** Where a lesson's terminal finds the learner's files from earlier lessons. `renew.sh` copies them there. */
+export const EARLIER_FILES = '/run/lesson/earlier';
+
 /** The only elements that a lesson's text can have. */
 export const TEXT_TAGS = [
   ...'a b blockquote br code dd del details dl dt em h1 h2 h3 h4 h5 h6 hr i img kbd li'.split(' '),
@@ -38,10 +41,14 @@ export interface CourseRow {
   readonly description: string;
   readonly stepCount: number;
   readonly passedCount: number;
+  /** Such a lesson runs in a second lab, which needs Docker. */
+  readonly needsSystemd: boolean;
 }
 
 export interface LessonView {
   readonly course: readonly CourseRow[];
+  /** Whether this lab is the one for lessons that need systemd. */
+  readonly hasSystemd?: boolean;
   /** The kubeconfig for learners who use their own terminal. Only set in labs without containers. */
   readonly ownKubeconfig?: string | undefined;
   readonly current?: CurrentLesson | undefined;

@@ -1,5 +1,5 @@
 import { shellQuote } from '@kubelab/component-base/shell-quote';
-import type { CourseRow, CurrentLesson } from '@kubelab/ui-common/lesson';
+import { type CourseRow, type CurrentLesson, EARLIER_FILES } from '@kubelab/ui-common/lesson';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { lab, type Member, operate } from '../api/lab.ts';
 import { useStore } from '../api/store.ts';
@@ -10,7 +10,9 @@ import { LessonTerminals } from './lesson-terminals.tsx';
 import { LessonText, type Typist } from './lesson-text.tsx';
 import { type Learn, useLearn, useLessonView } from './tutor.ts';
 
-const RESET_WARNING = 'This resets the cluster and your files in the lab.';
+const RESET_WARNING = `This resets the cluster, and moves your files in the lab to ${EARLIER_FILES}.`;
+/** After a press, the buttons that change the page ignore clicks for this long, so that a double click moves one page. */
+const DOUBLE_CLICK_MS = 700;
 
 /** The lesson and its terminal, which stay visible next to every view. */
 export function LessonPane() {
@@ -22,7 +24,7 @@ export function LessonPane() {
   useEffect(() => setListsCourse(false), [current?.round]);
   // The terminal opens after the intro's scripts have run, so that it gets the variables they set.
   const hasBegun = current !== undefined && (current.pageIndex > 0 || current.state === 'ready');
-  const type: Typist = ownKubeconfig === undefined ? (text) => typist.current?.(text) : undefined;
+  const type: Typist = ownKubeconfig === undefined ? (...words) => typist.current?.(...words) : undefined;
   const isCourse = current === undefined || listsCourse;
   return (
     <>
@@ -47,6 +49,7 @@ export function LessonPane() {
           <Course
             rows={view?.course ?? []}
             current={current}
+            hasSystemd={view?.hasSystemd === true}
             learn={learn}
             onChoose={() => setListsCourse(false)}
           />
@@ -78,19 +81,20 @@ function exportLine(kubeconfig: string): string {
 function Course({
   rows,
   current,
+  hasSystemd,
   learn,
   onChoose,
 }: {
   rows: readonly CourseRow[];
   current: CurrentLesson | undefined;
+  hasSystemd: boolean;
   learn: Learn;
   onChoose: () => void;
 }) {
-  const isUnderWay =
-    current !== undefined && current.pageIndex > 0 && current.pageIndex < current.pages.length - 1;
+  const isResumable = current?.state === 'ready' && current.pageIndex < current.pages.length - 1;
   const choose = (name: string, title: string) => {
-    if (isUnderWay && title !== current.title && !confirm(`Leave "${current.title}"? ${RESET_WARNING}`))
-      return;
+    const resets = current !== undefined && !(isResumable && title === current.title);
+    if (resets && !confirm(`Leave "${current.title}"? ${RESET_WARNING}`)) return;
     learn.run(name);
     onChoose();
   };
@@ -98,11 +102,11 @@ function Course({
     <div class="lesson-body">
       <Output learn={learn} />
       <ol class="lesson-course">
-        {rows.map(({ name, title, description, passedCount, stepCount }) => (
+        {rows.map(({ name, title, description, passedCount, stepCount, needsSystemd }) => (
           <li key={name}>
             <button
               type="button"
-              disabled={learn.isBusy}
+              disabled={learn.isBusy || needsSystemd !== hasSystemd}
               aria-current={title === current?.title}
               onClick={() => choose(name, title)}
             >
@@ -114,6 +118,12 @@ function Course({
                 {passedCount}/{stepCount}
               </span>
               <small>{description}</small>
+              {needsSystemd !== hasSystemd && (
+                <small>
+                  {needsSystemd ? 'Needs Docker, and runs' : 'Runs'} in another lab. Start it on your machine
+                  with <code>kubelab learn {name}</code>.
+                </small>
+              )}
             </button>
           </li>
         ))}
@@ -188,16 +198,27 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
   const { check, state, following, pageIndex, pages, hint, solution, consent } = lesson;
   const isLast = pageIndex === pages.length - 1;
   const waits = learn.isBusy || state === 'preparing';
-  const press = (words: readonly string[]) => {
-    if (words[0] === 'next' && consent !== undefined) {
-      if (confirm(`${consent.notice}\n\nDo you trust the author and want to continue?`))
+  const [hasMoved, setMoved] = useState(false);
+  const questions: Readonly<Record<string, string | false>> = {
+    again: `Restart this lesson? ${RESET_WARNING}`,
+    next: isLast && `Start "${following}"? ${RESET_WARNING}`,
+  };
+  const press = ([verb = '', ...rest]: readonly string[]) => {
+    if (verb === 'next' || verb === 'back') {
+      setMoved(true);
+      setTimeout(() => setMoved(false), DOUBLE_CLICK_MS);
+    }
+
+    const question = questions[verb];
+    if (verb === 'next' && consent !== undefined) {
+      if (confirm(`${consent.notice}\n\n${RESET_WARNING} Do you trust the author and want to continue?`))
         learn.trustNext(consent.folder);
-    } else if (words[0] !== 'again' || confirm(`Restart this lesson? ${RESET_WARNING}`)) learn.run(...words);
+    } else if (!question || confirm(question)) learn.run(verb, ...rest);
   };
   const button = (label: string, words: readonly string[], style = '', isUsed = false) => (
     <Button
       class={style}
-      disabled={waits || isUsed || (state === 'interrupted' && words[0] !== 'again')}
+      disabled={waits || hasMoved || isUsed || (state === 'interrupted' && words[0] !== 'again')}
       onClick={() => press(words)}
     >
       {label}
@@ -216,9 +237,11 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
           {state === 'preparing'
             ? 'Preparing the lab …'
             : [check?.isDone === true ? 'Done' : 'Not yet', check?.found].filter(Boolean).join(': ')}
+          {state === 'ready' && check?.isDone === true && button('Repeat step', ['repeat'], 'is-quiet')}
         </p>
       )}
       <div class="lesson-buttons">
+        {button('Previous', ['back'], 'is-quiet', pageIndex === 0)}
         {button('Again', ['again'], 'is-quiet')}
         {/* A button stays in place after use, because otherwise a second click on "Hint" would hit "Solution". */}
         {hint !== undefined && button('Hint', ['hint'], 'is-quiet', hint.length > 0)}
@@ -247,9 +270,11 @@ function NodeAway({ node: { name, state } }: { node: Member }) {
 function Output({ learn: { output, isBusy, hasFailed } }: { learn: Learn }) {
   // Drop the "Preparing …" line, because the UI already shows that.
   const text = output.replace(/^Preparing .*/, '').trim();
+  const box = useRef<HTMLDetailsElement>(null);
+  useEffect(() => void (hasFailed && box.current?.scrollIntoView({ block: 'nearest' })), [hasFailed]);
   if (text === '') return null;
   return (
-    <details class="lesson-output" open={isBusy || hasFailed}>
+    <details ref={box} class="lesson-output" open={isBusy || hasFailed}>
       <summary>{hasFailed ? 'The command failed' : 'Setup output'}</summary>
       <pre>{text}</pre>
     </details>

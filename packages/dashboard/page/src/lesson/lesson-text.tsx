@@ -3,13 +3,10 @@ import { type ComponentChild, h } from 'preact';
 import { useState } from 'preact/hooks';
 import { Button } from '../shell/button.tsx';
 
-/** Types into the lesson's terminal. Undefined if the lab has no terminal. */
-export type Typist = ((text: string) => void) | undefined;
+/** Runs a command in the lesson's terminal, after Ctrl+C if it `interrupts`. Undefined if the lab has no terminal. */
+export type Typist = ((command: string, interrupts: boolean) => void) | undefined;
 
 const COPIED_MS = 1200;
-const CTRL_C = '\x03';
-/** The delay between sending Ctrl+C and typing a command, because a shell discards input while it handles an interrupt. */
-const AFTER_INTERRUPT_MS = 300;
 
 /**
  * Renders a lesson's text from parsed elements, never from raw HTML. An element only gets the attributes that this function sets
@@ -45,11 +42,7 @@ function Code({ element, type }: { element: TextElement; type: Typist }) {
         setCopied(true);
         setTimeout(() => setCopied(false), COPIED_MS);
       });
-    else if (element.action === 'exec') type(`${text}\n`);
-    else {
-      type(CTRL_C);
-      setTimeout(() => type(`${text}\n`), AFTER_INTERRUPT_MS);
-    }
+    else type(text, element.action === 'interrupt');
   };
   const verb = runs ? 'Run' : isCopied ? 'Copied' : 'Copy';
   if (element.tag === 'pre')
