@@ -78,7 +78,7 @@ export function editSteps(flags: readonly string[]): void {
   const blocks = blocksOf('docs/how-kubernetes-works.md', '## Now change it');
   const [plugin, controller] = [blocks.slice(0, 3), blocks.slice(3)];
   const pods = async () =>
-    (JSON.parse(await lab.ok(['kubectl', 'get', 'pods', '-o', 'json'])) as { items: Pod[] }).items.filter(
+    (JSON.parse(await lab.kubectlOk(['get', 'pods', '-o', 'json'])) as { items: Pod[] }).items.filter(
       ({ metadata }) => metadata.deletionTimestamp === undefined,
     );
 
@@ -101,10 +101,7 @@ export function editSteps(flags: readonly string[]): void {
   test("the manual's controller gets its permissions from one restart, and its code has the right types", async () => {
     for (const block of controller) await follow(lab, block);
 
-    assert.equal(
-      await lab.ok(['kubectl', 'get', 'deployment/packed', '-o', 'jsonpath={.spec.replicas}']),
-      '2',
-    );
+    assert.equal(await lab.kubectlOk(['get', 'deployment/packed', '-o', 'jsonpath={.spec.replicas}']), '2');
     const files = blocks.flatMap(({ language, path }) => (language === 'ts' ? path : []));
     lab.write('tsconfig.page.json', JSON.stringify({ extends: './tsconfig.json', include: files }));
     const words = ['--noEmit', '-p', join(lab.checkout, 'tsconfig.page.json')];

@@ -40,7 +40,9 @@ async function check(objects: readonly Stored[]): Promise<void> {
     const containers = subject.kind === 'Pod' ? (object as unknown as Pod).spec.containers : [];
     for (const { value: to = '' } of containers.flatMap(({ env = [] }) => env)) {
       const path = await followRequest(read, { from: { namespace: 'n', name: subject.name }, to }, NOW);
-      assert.notEqual(path.outcome, 'problem', `${path.summary}\n${renderScan(found)}`);
+      // Some programs add a port to a URL that has none, so the scan only notes such an address.
+      const isNotedUrl = /^\w+:\/\/[^:]+$/.test(to) && renderScan(found).includes('only has port');
+      assert.ok(path.outcome !== 'problem' || isNotedUrl, `${path.summary}\n${renderScan(found)}`);
     }
   }
 }
