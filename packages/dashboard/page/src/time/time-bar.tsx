@@ -2,7 +2,7 @@ import { errorMessage } from '@kubelab/component-base/errors';
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { type Moment, moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
-import { useCan } from '../api/use-can.ts';
+import { CONTROL_LAB, useCan } from '../api/use-can.ts';
 import { useObjectsAt } from '../api/use-objects.ts';
 import { useMayControl } from '../board/faults.tsx';
 import { type EventObject, eventTime } from '../objects/events.tsx';
@@ -28,7 +28,8 @@ const MARKS_DELAY_MS = 1500;
 export function TimeBar() {
   const at = useStore(moment);
   const mayLookBack = useCan(LIST_LEASES) === true;
-  const mayControl = useMayControl();
+  const maySave = useCan(CONTROL_LAB) === true;
+  const canSaveNow = useMayControl();
   const [minutes, setMinutes] = useState<number>(
     () => SPANS_MIN.find((each) => String(each) === localStorage.getItem(KEY)) ?? 30,
   );
@@ -148,11 +149,11 @@ export function TimeBar() {
         >
           Show changes since
         </Button>
-        {mayControl && (
+        {maySave && (
           <Button
             class="time-save"
             aria-expanded={isAsking}
-            disabled={wantedMs !== undefined || isBusy}
+            disabled={wantedMs !== undefined || isBusy || !canSaveNow}
             onClick={() => setAsking(!isAsking)}
           >
             {isPast ? 'Go back here' : 'Save'}
