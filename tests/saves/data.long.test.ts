@@ -182,6 +182,27 @@ for (const driver of ['netns', 'docker'])
       await lab.ok(['remove', 'node-3', '--delete-data']);
     });
 
+    test("a folder that the user filled below /usr is data, but one with the system's files is not", async () => {
+      const page = join(lab.home, 'page');
+      const copy = (text: string, target: string) => {
+        writeFileSync(page, text);
+        return lab.ok(['cp', page, `node-1:${target}`]);
+      };
+      await copy('first', '/usr/share/site/pages/');
+      await copy('first', '/app.conf');
+      const volumes = { site: at('/usr/share/site'), conf: at('/app.conf', 'File'), bin: at('/usr/bin') };
+      await run(pod('site', 'node-1', volumes));
+      await lab.ok(['save', 'site']);
+
+      await copy('second', '/app.conf');
+      await sh('site', 'printf second >/site/pages/page');
+      assert.equal(await sh('site', 'cat /conf'), 'second');
+      await onNode('node-1', 'printf kept >/usr/bin/later');
+      await lab.ok(['reset', 'site']);
+      assert.equal(await onNode('node-1', 'cat /usr/share/site/pages/page /usr/bin/later'), 'firstkept');
+      await lab.ok(['reset', 'two']);
+    });
+
     test('a backup of a pod that keeps writing shows one point in time, and has all data', async () => {
       await run(pod('counter', 'node-1', { own: at('/srv/counter') }, COUNTER));
       await eventually('the pod counts', () => sh('counter', 'cat /own/z'), 30_000, 500);
@@ -189,7 +210,7 @@ for (const driver of ['netns', 'docker'])
       await lab.ok(['backup', file]);
       assert.match(
         await lab.ok(['down']),
-        /including the data of default\/standard, node-1:\/srv\/counter, node-2:/,
+        /including the data of default\/standard, .*node-1:\/srv\/counter/,
       );
 
       await lab.ok(['restore', file], { timeoutMs: 600_000 });

@@ -51,8 +51,8 @@ function below(parent: string, names: string): string[] {
 }
 
 /**
- * Classifies a normalized, absolute path. A `system` path, such as `/etc/shop`, holds data only if it was empty
- * when a pod first mounted it. Otherwise it is part of the operating system, like `/etc/ssl`.
+ * Classifies a normalized, absolute path. A `system` path, such as `/etc/shop`, holds data only if it has no
+ * files of the operating system, as `/etc/ssl` has. The kubelet checks that when a pod first mounts it.
  */
 export function hostPathKind(path: string): 'data' | 'system' | 'node' {
   if (WHOLE_NODE.has(path) || NODE_STATE.some((folder) => isAtOrBelow(path, folder))) return 'node';

@@ -1,4 +1,7 @@
 /** Says which commands work in Compose's `kubelab` service, and what to do instead of the others. */
+import { resolve } from 'node:path';
+import { isAtOrBelow } from '@kubelab/api/node-data';
+import { UsageError } from '@kubelab/component-base/flags';
 import { mountedProject } from '@kubelab/lab/self';
 
 const SUPPORTED: readonly string[] = [
@@ -29,4 +32,14 @@ export function isAvailable(command: string): boolean {
 
 export function insteadInCompose(command: string): string {
   return INSTEAD[command] ?? `install Node.js, and run "./kubelab ${command}" on your machine`;
+}
+
+/** Throws if a file at this path would be deleted together with Compose's tool container. */
+export function requireLastingPath(path: string): void {
+  const project = mountedProject();
+  if (project === undefined || isAtOrBelow(resolve(path), project)) return;
+  throw new UsageError(
+    `${path} is outside the folder of docker-compose.yml, so it would be deleted with this container`,
+    'use a relative path inside that folder',
+  );
 }

@@ -5,6 +5,7 @@ import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
 import { describeLab, type MemberPlan } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
 import { defineCommand } from '../command.ts';
+import { requireLastingPath } from '../compose-commands.ts';
 import { withKubeconfig } from '../kubectl/in-shell.ts';
 import { memberNames } from '../suggestions.ts';
 
@@ -38,6 +39,8 @@ export const cp = defineCommand({
       );
     if (source.member === undefined && !existsSync(source.path))
       throw new UsageError(`file not found: ${source.path}`);
+    if (target.member === undefined) requireLastingPath(target.path);
+
     // As with `cp`, if the target is an existing folder, the source is copied into it. Otherwise the target is the path of the copy.
     const [read, write] = [await commandAt(lab, source, READ), await commandAt(lab, target, WRITE)];
     // Without </dev/null, `docker exec` would consume the user's typing or the rest of a script's input.
@@ -49,7 +52,8 @@ const READ = 'tar -C "$(dirname -- "$1")" -cf - "./$(basename -- "$1")"';
 
 /**
  * A script that unpacks a tar stream to the target path. It unpacks into a temporary folder first, because the file's name in the archive
- * may differ from the target name. Three glob patterns are needed to include hidden files.
+ * may differ from the target name. Three glob patterns are needed to include hidden files. An existing file is
+ * overwritten in place, because it may be a mount point.
  */
 const WRITE = `
 target=$1; shift
@@ -58,7 +62,7 @@ scratch=$(mktemp -d) && trap 'find "$scratch" -xdev -delete' EXIT && tar -C "$sc
 for entry in "$scratch"/* "$scratch"/.[!.]* "$scratch"/..?*; do
   if [ -e "$entry" ] || [ -L "$entry" ]; then set -- "$@" "$entry"; fi
 done
-[ $# -gt 0 ] && mv -f -- "$@" "$target" && { sync -f "$(dirname -- "$target")" 2>/dev/null || sync; }`;
+[ $# -gt 0 ] && cp -af -- "$@" "$target" && { sync -f "$(dirname -- "$target")" 2>/dev/null || sync; }`;
 
 interface Place {
   readonly member: MemberPlan | undefined;

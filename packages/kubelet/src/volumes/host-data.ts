@@ -3,7 +3,7 @@
  * If the node's root file system is temporary, it also moves that data into the kubelet's folder.
  */
 import { createHash } from 'node:crypto';
-import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { lstat, mkdir, opendir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import {
   canWriteTo,
@@ -98,7 +98,9 @@ export class HostData {
     if (pathExists(this.#fileOf(path))) return true;
 
     const before = await entriesOf(path);
-    if (before === undefined || (kind === 'system' && (before.length > 0 || !isWritable))) return false;
+    if (before === undefined) return false;
+    if (kind === 'system' && !(isWritable && (before.length === 0 || (await isAddedFolder(path)))))
+      return false;
     // A reader must get the folder that a later writer will get, so its path is moved now.
     if (!isWritable && !(this.#isRootTemporary && isOnRoot(await mountTable(), path))) return true;
 
@@ -170,6 +172,23 @@ async function entriesOf(path: string): Promise<string[] | undefined> {
   return info.size === 0 ? [] : ['.'];
 }
 
+/**
+ * Reports whether all files of a folder were created on this node, instead of coming from its image or its host.
+ * Those are in the lower layer of an overlay, and existed before its upper layer.
+ */
+async function isAddedFolder(path: string): Promise<boolean> {
+  const { point, line } = innermostMount(await mountTable(), path);
+  if (!line.includes(' - overlay ') || !(await stat(path)).isDirectory()) return false;
+
+  const layerMs = (await stat(point)).birthtimeMs;
+  for await (const entry of await opendir(path, { recursive: true })) {
+    if (entry.isDirectory()) continue;
+    const file = await lstat(join(entry.parentPath, entry.name)).catch(ifMissing);
+    if (file !== undefined && file.birthtimeMs <= layerMs) return false;
+  }
+  return layerMs > 0;
+}
+
 /** Returns the paths below `folder` that are not below one of the others. */
 function outermost(paths: readonly string[], folder: string): string[] {
   const inside = [...new Set(paths)].filter((path) => path !== folder && isAtOrBelow(path, folder));
@@ -178,10 +197,15 @@ function outermost(paths: readonly string[], folder: string): string[] {
 
 /** Reports whether the innermost mount that contains the path is part of the root file system. */
 export function isOnRoot(mountInfo: string, path: string): boolean {
+  const { point, line } = innermostMount(mountInfo, path);
+  return point === '/' || line.includes(NODE_OVERLAY);
+}
+
+function innermostMount(mountInfo: string, path: string): { point: string; line: string } {
   let innermost = { point: '/', line: '' };
   for (const line of mountInfo.split('\n')) {
     const [point] = mountsWithin(line, '');
     if (point && isAtOrBelow(path, point) && isAtOrBelow(point, innermost.point)) innermost = { point, line };
   }
-  return innermost.point === '/' || innermost.line.includes(NODE_OVERLAY);
+  return innermost;
 }
