@@ -5,10 +5,11 @@
 # Before the first push: docker login localhost:5001 -u kubelab --password-stdin <lab/images/registry-password
 # On Linux, node ports respond on localhost. For Docker Desktop, see docs/networking.md.
 # If Docker rejects a capability such as CAP_SYSLOG: KUBELAB_CAP_SYSLOG=CHOWN docker compose up (docs/reference/nodes.md).
-# After updating the source: docker compose up --build. Behind a proxy, or without a registry: docs/image.md.
+# After editing the source: docker compose up --build. After an update: docs/upgrading.md.
+# Behind a proxy, or without a registry: docs/image.md.
 services:
   init:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     build:
       context: .
@@ -38,7 +39,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   etcd-1:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-1-1
     hostname: etcd-1
@@ -85,7 +86,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   etcd-2:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-2-1
     hostname: etcd-2
@@ -132,7 +133,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   etcd-3:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-3-1
     hostname: etcd-3
@@ -179,7 +180,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   apiserver-1:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-1-1
     hostname: apiserver-1
@@ -234,7 +235,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   apiserver-2:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-2-1
     hostname: apiserver-2
@@ -289,7 +290,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   lb-1:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-lb-1-1
     hostname: lb-1
@@ -324,7 +325,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   images-1:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-images-1-1
     hostname: images-1
@@ -371,7 +372,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-1:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-1-1
     hostname: node-1
@@ -454,7 +455,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-2:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-2-1
     hostname: node-2
@@ -537,7 +538,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-3:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-3-1
     hostname: node-3
@@ -620,7 +621,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-4:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-4-1
     profiles:
@@ -705,7 +706,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-5:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-5-1
     profiles:
@@ -790,7 +791,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   controller-manager-1:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-1-1
     hostname: controller-manager-1
@@ -841,7 +842,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   controller-manager-2:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-2-1
     hostname: controller-manager-2
@@ -892,7 +893,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   scheduler-1:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-1-1
     hostname: scheduler-1
@@ -925,7 +926,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   scheduler-2:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-2-1
     hostname: scheduler-2
@@ -958,7 +959,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   dashboard-1:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-dashboard-1-1
     hostname: dashboard-1
@@ -996,7 +997,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   publisher:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     network_mode: host
     userns_mode: host
@@ -1023,7 +1024,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   kubectl:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     profiles:
       - tools
@@ -1035,6 +1036,7 @@ services:
     init: true
     environment:
       KUBELAB_COMPOSE_FOLDER: /project
+      TINI_KILL_PROCESS_GROUP: "1"
       NO_PROXY: lb-1
     working_dir: /project
     volumes:
@@ -1044,7 +1046,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   kubelab:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     profiles:
       - tools
@@ -1055,6 +1057,7 @@ services:
     init: true
     environment:
       KUBELAB_COMPOSE_FOLDER: /project
+      TINI_KILL_PROCESS_GROUP: "1"
       HTTP_PROXY: null
       http_proxy: null
       HTTPS_PROXY: null
@@ -1074,7 +1077,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   shell:
-    image: kubelab:0.7.0-3d0be6db
+    image: kubelab:0.7.0-4c0ad760
     pull_policy: never
     profiles:
       - tools
@@ -1085,6 +1088,7 @@ services:
     init: true
     environment:
       KUBELAB_COMPOSE_FOLDER: /project
+      TINI_KILL_PROCESS_GROUP: "1"
       HTTP_PROXY: null
       http_proxy: null
       HTTPS_PROXY: null

@@ -35,6 +35,11 @@ RC
     ;;
 esac
 
+# The container must outlast the process that starts members again after an interrupted command.
+[ "$tool" = kubectl ] || set -- sh -c 'trap : HUP INT TERM; "$@"; code=$?
+while grep -qsa "KUBELAB_[F]INISHER=" /proc/[0-9]*/environ; do sleep 0.1; done
+exit $code' sh "$@"
+
 # With "docker compose run --user", the user has already been chosen.
 [ "$(id -u)" = 0 ] || exec "$@"
 grep -q "^[^:]*:[^:]*:$uid:" /etc/passwd || echo "user:x:$uid:$gid::$HOME:/bin/bash" >>/etc/passwd

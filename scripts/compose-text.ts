@@ -8,7 +8,8 @@ const HEADER = `# A lab as containers: docker compose up, then docker compose ru
 # Before the first push: docker login localhost:5001 -u kubelab --password-stdin <lab/images/registry-password
 # On Linux, node ports respond on localhost. For Docker Desktop, see docs/networking.md.
 # If Docker rejects a capability such as CAP_SYSLOG: KUBELAB_CAP_SYSLOG=CHOWN docker compose up (docs/reference/nodes.md).
-# After updating the source: docker compose up --build. Behind a proxy, or without a registry: docs/image.md.
+# After editing the source: docker compose up --build. After an update: docs/upgrading.md.
+# Behind a proxy, or without a registry: docs/image.md.
 `;
 
 const overlayHeader = (family: string, what: string) => `# The same lab with ${what}:

@@ -222,6 +222,35 @@ suite('a lecture with only Docker and Compose', { skip, timeout: 3_600_000 }, ()
     }
   });
 
+  test('a command does not write files that would be deleted with its container', async () => {
+    for (const words of [['export'], ['export-logs'], ['record'], ['cp', 'node-1:/etc/hostname']])
+      assert.match((await tryKubelab(...words, '/tmp/out')).stderr, /would be deleted with this container/);
+  });
+
+  test('an interrupted reset starts the controller managers again', async () => {
+    const name = `${lab.project}-interrupted`;
+    const isDown = async () => /controller-manager-\d +(?! |running)/.test(await lab.kubelab('status'));
+    const running = () => lab.compose('ps', '--quiet', 'controller-manager-1', 'controller-manager-2');
+    await lab.kubelab('save', 'now');
+    const reset = lab.attempt([
+      'docker',
+      'compose',
+      'run',
+      '--rm',
+      '--name',
+      name,
+      'kubelab',
+      'reset',
+      'now',
+    ]);
+    await eventually('the reset stops them', async () => (await running()) === '', 120_000, 50);
+    await lab.run(['docker', 'kill', '--signal=INT', name]);
+
+    assert.notEqual((await reset).code, 0);
+    assert.equal(await isDown(), false);
+    await lab.kubelab('reset', 'now');
+  });
+
   test('the files that the tools wrote belong to the owner of the clone', async () => {
     // The image server runs as root, and has its own folders.
     const own = ['-path', './lab/image*', '-prune', '-o'];

@@ -29,7 +29,8 @@ export async function startIfInterrupted(
   const shell = spawn('/bin/sh', ['-c', 'read -r done || exec "$@"', 'kubelab-finisher', ...start], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
-    env: { ...process.env, KUBELAB_HOME: dirname(folder.path) },
+    // Compose's tool container finds the finisher by the second variable, and waits for it.
+    env: { ...process.env, KUBELAB_HOME: dirname(folder.path), KUBELAB_FINISHER: '1' },
   });
   for (const each of [shell, shell.stdin]) each.on('error', harmless('the next "up" starts the members too'));
   shell.unref();

@@ -1,5 +1,6 @@
 import { openLab } from '@kubelab/lab';
 import { defineCommand } from '../command.ts';
+import { requireLastingPath } from '../compose-commands.ts';
 import { exportLogs } from '../operations/export-logs.ts';
 
 const command = defineCommand({
@@ -10,6 +11,7 @@ const command = defineCommand({
   flags: {},
   words: [1, 1],
   async run({ flags, words: [folder = ''] }) {
+    requireLastingPath(folder);
     const lab = await openLab(flags.name);
     const problems = await exportLogs(lab, folder);
     for (const problem of problems) process.stderr.write(`not exported: ${problem}\n`);

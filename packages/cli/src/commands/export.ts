@@ -8,11 +8,12 @@ import { type OpenLab, openLab } from '@kubelab/lab';
 import { clocksOfLab } from '@kubelab/lab/plan';
 import { builtInKind } from '../backup/cluster-objects.ts';
 import { DEFINITIONS, filesOf } from '../backup/export-layout.ts';
-import { manifestText } from '../backup/manifest-text.ts';
 import { boundToLab, type LabDefaults, type Manifest, portable } from '../backup/manifest.ts';
+import { manifestText } from '../backup/manifest-text.ts';
 import { type FoundObject, readUsersObjects } from '../backup/read-objects.ts';
 import { adminClient } from '../cluster/clients.ts';
 import { defineCommand, toggle } from '../command.ts';
+import { requireLastingPath } from '../compose-commands.ts';
 import { counted } from '../core/text.ts';
 
 const exportObjects = defineCommand({
@@ -24,6 +25,7 @@ const exportObjects = defineCommand({
   },
   words: [1, 1],
   async run({ flags, words: [folder = ''] }) {
+    requireLastingPath(folder);
     const lab = await openLab(flags.name);
     await requireEmpty(folder);
     using client = await adminClient(lab);

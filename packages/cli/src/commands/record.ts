@@ -1,5 +1,6 @@
 import { openLab } from '@kubelab/lab';
 import { defineCommand } from '../command.ts';
+import { requireLastingPath } from '../compose-commands.ts';
 import { RECORDING_SIZE, recordLab } from '../operations/record.ts';
 import { parseSize } from '../record/output-file.ts';
 
@@ -19,6 +20,7 @@ export const record = defineCommand({
   },
   words: [1, 1],
   async run({ flags, words: [file = ''] }) {
+    requireLastingPath(file);
     const bytesMax = parseSize(flags['max-size']);
     const lab = await openLab(flags.name);
     const { recording, bytes } = await recordLab(lab, file, { bytesMax, hasLogs: flags.logs });

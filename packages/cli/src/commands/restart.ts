@@ -1,5 +1,6 @@
-import { openLab, type OpenLab, requireMembers } from '@kubelab/lab';
+import { type OpenLab, openLab, requireMembers } from '@kubelab/lab';
 import { listNames, MEMBER_KINDS, type MemberKind, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { mountedProject } from '@kubelab/lab/self';
 import { defineCommand, toggle } from '../command.ts';
 import { restartMembers } from '../operations/restart.ts';
 import { memberNames } from '../suggestions.ts';
@@ -30,6 +31,8 @@ export const restart = defineCommand({
     const members = [...new Set(words.flatMap((word) => membersNamed(lab, word)))];
     await restartMembers(lab, members, terminalReporter());
     tell(`${listNames(members.map(({ name }) => name))} restarted`);
+    if (mountedProject() !== undefined)
+      tell('Compose runs the code of its image. To run edited code, use "docker compose up -d --build".');
   },
 });
 

@@ -173,7 +173,8 @@ function toolService(...words: readonly string[]) {
     entrypoint: ['sh', '/kubelab/images/tools.sh', ...words],
     // Without an init process, the tool would be process 1, which Ctrl+C does not end.
     init: true,
-    environment: { KUBELAB_COMPOSE_FOLDER: PROJECT },
+    // The second variable makes the init process send signals to the tool too, not only to its parent shell.
+    environment: { KUBELAB_COMPOSE_FOLDER: PROJECT, TINI_KILL_PROCESS_GROUP: '1' },
     working_dir: PROJECT,
     volumes: [`.:${PROJECT}`],
     // Disable SELinux labels, because the only alternative would be to relabel the whole project folder.
