@@ -19,6 +19,13 @@ if [ -n "${KUBELAB_FOR_LESSONS:-}" ]; then
     pki/tls/cert.pem pki/tls/certs/ca-bundle.crt pki/tls/openssl.cnf protocols services ssl/cert.pem ssl/certs ssl/openssl.cnf terminfo timezone'
 fi
 
+# Starting programs takes most of this script's time, so folders are collected, and then created together.
+folders=
+add_folder() { folders="$folders
+base$1"; }
+create_folders() { printf '%s\n' "${folders#?}" | tr '\n' '\0' | xargs -0 mkdir -p || must false "creating folders"; folders=; }
+need_folder() { [ -d "base$1" ] || must mkdir -p "base$1"; }
+
 # Recreates the symbolic links on the way to a host path, such as /bin -> usr/bin, and sets $real to the path without them.
 copy_links() {
   rest=$1 real=
@@ -32,7 +39,7 @@ copy_links() {
     if [ ! -L "$real/$step" ] || [ ! -e "$real/$step" ]; then real=$real/$step; continue; fi
 
     link=$(readlink "$real/$step")
-    [ -L "base$real/$step" ] || { must mkdir -p "base$real"; must cp -PT "$real/$step" "base$real/$step"; }
+    [ -L "base$real/$step" ] || { need_folder "$real"; must cp -PT "$real/$step" "base$real/$step"; }
     case $link in /*) real= ;; esac
     rest=$link/$rest
   done
@@ -49,7 +56,7 @@ END
 }
 
 add_layer() {
-  if [ -d "$2" ]; then must mkdir -p "base$2"; else must mkdir -p "base${2%/*}"; must touch "base$2"; fi
+  if [ -d "$2" ]; then add_folder "$2"; else need_folder "${2%/*}"; must touch "base$2"; fi
   layers="$layers
 $1 $2"
 }
@@ -64,7 +71,7 @@ $real"
   each_part "$real" allow_part
 }
 allow_part() {
-  if [ -L "$1" ]; then must mkdir -p "base${1%/*}"; cp -PT "$1" "base$1"; else add_layer host "$1"; fi
+  if [ -L "$1" ]; then need_folder "${1%/*}"; cp -PT "$1" "base$1"; else add_layer host "$1"; fi
 }
 
 allow_program() {
@@ -78,11 +85,14 @@ allow_program() {
 }
 
 must mkdir -m 755 base base-etc
-for path in /dev /etc /home /media /mnt /opt /proc /run /srv /sys /usr/local/bin /var/cache/apt /var/lib /var/log \
-  /root:700 /tmp:1777 /var/tmp:1777; do
+for path in /dev /etc /home /media /mnt /opt /proc /run /srv /sys /usr/local/bin /var/cache/apt /var/lib /var/log; do
+  copy_links "$path"
+  add_folder "$real"
+done
+create_folders
+for path in /root:700 /tmp:1777 /var/tmp:1777; do
   copy_links "${path%:*}"
-  must mkdir -p "base$real"
-  case $path in *:*) must chmod "${path#*:}" "base$real" ;; esac
+  must mkdir -p -m "${path#*:}" "base$real"
 done
 must ln -s ../run ../run/lock base/var
 
@@ -111,7 +121,7 @@ for path in $program_folders $package_databases ${XTABLES_LIBDIR:-}; do allow "$
 own_code=$(readlink -f "$scripts/../../../../..")
 case $own_code in */node_modules/*) allow "${own_code%%/node_modules/*}/node_modules" ;; esac
 for part in packages node_modules proto dist package.json; do allow "$own_code/$part"; done
-[ ! -d "$KUBELAB_BUNDLES" ] || { copy_links "$KUBELAB_BUNDLES"; must mkdir -p "base$real"; }
+[ ! -d "$KUBELAB_BUNDLES" ] || { copy_links "$KUBELAB_BUNDLES"; add_folder "$real"; }
 
 # The node's command is Node.js.
 allow_program "${1:-}"
@@ -119,6 +129,7 @@ for program in $programs; do allow_program "$(command -v "$program")"; done
 
 # The node's flags name the lab's folder as the user did.
 copy_links "$data"
+create_folders
 
 # The node also sees file systems that are mounted inside an allowed folder.
 while read -r type escaped; do

@@ -37,7 +37,8 @@ changes_of() { if [ -z "$1" ]; then echo files/root; else printf 'files/%.12s\n'
 
 overlay() { # host folder (lower layer), folder for changes (upper layer), mount point
   if [ ! -d "kept/$2" ]; then
-    mkdir -p "kept/$2" "kept/$2.work" && chmod --reference="$1/" "kept/$2" && chown --reference="$1/" "kept/$2" || return
+    mkdir -p "kept/$2" "kept/$2.work" && chmod --reference="$1/" "kept/$2" || return
+    { [ -O "$1" ] && [ -G "$1" ]; } || chown --reference="$1/" "kept/$2" || return
   fi
   [ -d "kept/$2.work" ] || mkdir "kept/$2.work" || return
 

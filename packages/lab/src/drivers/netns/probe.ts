@@ -77,6 +77,8 @@ export async function tryNode(): Promise<NetnsProbe> {
     const words = [
       'env',
       'KUBELAB_CONTROLLERS=cpu memory',
+      // A lesson's node gets fewer of the host's files, so it starts faster.
+      'KUBELAB_FOR_LESSONS=yes',
       'unshare',
       ...node,
       'sh',
