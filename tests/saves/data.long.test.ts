@@ -190,16 +190,24 @@ for (const driver of ['netns', 'docker'])
       };
       await copy('first', '/usr/share/site/pages/');
       await copy('first', '/app.conf');
-      const volumes = { site: at('/usr/share/site'), conf: at('/app.conf', 'File'), bin: at('/usr/bin') };
+      const volumes = {
+        site: at('/usr/share/site'),
+        conf: at('/app.conf', 'File'),
+        bin: at('/usr/bin'),
+        ssl: at('/etc/ssl'),
+      };
       await run(pod('site', 'node-1', volumes));
       await lab.ok(['save', 'site']);
 
       await copy('second', '/app.conf');
       await sh('site', 'printf second >/site/pages/page');
       assert.equal(await sh('site', 'cat /conf'), 'second');
-      await onNode('node-1', 'printf kept >/usr/bin/later');
+      await onNode('node-1', 'printf kept >/usr/bin/later; printf too >/etc/ssl/later');
       await lab.ok(['reset', 'site']);
-      assert.equal(await onNode('node-1', 'cat /usr/share/site/pages/page /usr/bin/later'), 'firstkept');
+      assert.equal(
+        await onNode('node-1', 'cat /usr/share/site/pages/page /usr/bin/later /etc/ssl/later'),
+        'firstkepttoo',
+      );
       await lab.ok(['reset', 'two']);
     });
 

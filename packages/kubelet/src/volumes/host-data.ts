@@ -184,7 +184,10 @@ async function isAddedFolder(path: string): Promise<boolean> {
   for await (const entry of await opendir(path, { recursive: true })) {
     if (entry.isDirectory()) continue;
     const file = await lstat(join(entry.parentPath, entry.name)).catch(ifMissing);
-    if (file !== undefined && file.birthtimeMs <= layerMs) return false;
+    if (file === undefined) continue;
+    // A `netns` node copies the host's /etc at each start, and keeps only the modification times.
+    const createdMs = Math.min(file.birthtimeMs, isAtOrBelow(path, '/etc') ? file.mtimeMs : Infinity);
+    if (createdMs <= layerMs) return false;
   }
   return layerMs > 0;
 }
