@@ -16,7 +16,7 @@ const COMMANDS = [
   'kubelab trace deployment/front -n kubelab-demo',
   'kubelab logs scheduler-1',
   'kubelab record run.html',
-  'kubelab save bench',
+  'kubelab save bench --yes',
   'kubelab reset bench',
 ];
 

@@ -126,6 +126,8 @@ export class TestLab {
 
   /** Removes the lab. Fails afterwards if `kubelab why` had raised an alarm about a healthy application in it. */
   async remove(): Promise<void> {
+    if (!existsSync(this.home)) return;
+
     try {
       if (!this.leavesFaults) await assertNoFalseAlarms(this);
     } finally {
