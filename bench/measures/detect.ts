@@ -50,7 +50,11 @@ export const detectCompose: Measure = {
     if (skipped !== false) return [{ what: 'Compose', unit: 's', skipped }];
 
     const { lab, client } = await startComposeLab(context);
-    const operate = (...words: string[]) => lab.compose(...words);
+    // On a busy machine, Docker can give up waiting for a container that it has killed.
+    const operate = (...words: string[]) =>
+      lab.compose(...words).catch((error: Error) => {
+        if (!error.message.includes('did not receive an exit event')) throw error;
+      });
     return rounds(context, { name: 'Compose', client, folder: lab.folder, operate });
   },
 };
