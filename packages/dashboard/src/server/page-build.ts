@@ -92,7 +92,7 @@ function hasBuilder(): boolean {
 /** Returns a hash of all the UI's source files. */
 export function sourcesHash(): string {
   const hash = createHash('sha256');
-  for (const folder of ['page', 'src/core', '../inspect/src/core', '../ui-common/src/core']) {
+  for (const folder of ['page', 'src/core', '../api/src', '../inspect/src/core', '../ui-common/src/core']) {
     const files = readdirSync(join(PACKAGE, folder), { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile() && !entry.name.endsWith('.test.ts'))
       .map((entry) => join(entry.parentPath, entry.name))
