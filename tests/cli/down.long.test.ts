@@ -82,6 +82,12 @@ async function assertRemovable(what: string): Promise<void> {
   assert.deepEqual(await copy.remove(), [], what);
 }
 
+test('the demo fails at once in a lab without its storage class', async () => {
+  assert.equal(await run('up --like minikube --driver hollow --nodes 2'), 0);
+  assert.match((await lab.kubelab(['demo'])).stderr, /needs the storage class "shared"/);
+  assert.equal(await run('down'), 0);
+});
+
 test('every command is either tested here or listed as leaving no files', () => {
   assert.deepEqual(
     [...Object.keys(CALLS), ...OTHERS.split(' ')].toSorted(),

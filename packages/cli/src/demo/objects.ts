@@ -2,8 +2,8 @@ import {
   ConfigMap,
   Deployment,
   getCondition,
-  ignoring,
   Ingress,
+  ignoring,
   isNodeReady,
   isPodReady,
   Namespace,
@@ -12,8 +12,10 @@ import {
   Pod,
   type ResourceType,
   Service,
+  StorageClass,
 } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
+import { UsageError } from '@kubelab/component-base';
 import { DEMO_MANAGER, DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { demoObjects } from '@kubelab/ui-common/demo-manifests';
 
@@ -29,6 +31,13 @@ const namespace = DEMO_NAMESPACE;
 
 /** Creates the demo's objects, or restores them from the manifests. The visit counter keeps its value. */
 export async function applyDemo(client: KubeClient): Promise<void> {
+  const classes = await client.list(StorageClass, { fieldSelector: 'metadata.name=shared' });
+  if (classes.items.length === 0)
+    throw new UsageError(
+      'the demo needs the storage class "shared", which this lab does not have',
+      'run it in a lab that does not imitate minikube or Docker Desktop',
+    );
+
   for (const object of await demoObjects()) {
     const type = TYPES.find(({ kind }) => kind === object.kind);
     if (type === undefined) throw new Error(`the demo has an object of the unknown kind ${object.kind}`);
