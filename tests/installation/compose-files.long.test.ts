@@ -28,6 +28,8 @@ suite("a node's files with Compose", { skip, timeout: 3_600_000 }, () => {
   const env: Record<string, string> = { KUBELAB_HOME: join(folder, 'home') };
   const PROJECT = ownName('kubelabfiles');
   const COMPOSE = ['docker', 'compose', '-p', PROJECT];
+  /** The checkout whose `kubelab` matches the running lab. */
+  let checkout = folder;
   let stopEngine = () => Promise.resolve();
   let checkFiles = (): Promise<void> => assert.fail('the lab was not filled');
 
@@ -36,7 +38,7 @@ suite("a node's files with Compose", { skip, timeout: 3_600_000 }, () => {
   const run = async (words: readonly string[], input = '') =>
     must(words.join(' '), await attempt(words, input));
   const tools: LabTools = {
-    kubelab: (words) => run([join(ROOT, 'kubelab'), ...words]),
+    kubelab: (words) => run([join(checkout, 'kubelab'), ...words]),
     kubectl: (words, input) => run(['kubectl', '--kubeconfig=lab/kubeconfig', ...words], input),
   };
   const onNode2 = (script: string) => tools.kubelab(['shell', 'node-2', '--', 'sh', '-ec', script]);
@@ -62,6 +64,15 @@ suite("a node's files with Compose", { skip, timeout: 3_600_000 }, () => {
     await attempt([...COMPOSE, 'down', '--volumes']);
     await stopEngine();
     await rm(folder, { recursive: true, force: true });
+  });
+
+  test('the current kubelab shows the running lab of an earlier version, and says how to update it', async () => {
+    checkout = ROOT;
+    assert.match(await tools.kubelab(['status']), /node-2 +running/);
+    await tools.kubelab(['logs', 'scheduler-1']);
+    const { code, stderr } = await attempt([join(ROOT, 'kubelab'), 'start']);
+    assert.equal(code, 2);
+    assert.match(stderr, /earlier version[^]*up -d" to update/);
   });
 
   test('the upgrade step copies the files into volumes, and lists those that it cannot keep', async () => {

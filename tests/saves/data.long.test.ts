@@ -193,7 +193,7 @@ for (const driver of ['netns', 'docker'])
       const volumes = {
         site: at('/usr/share/site'),
         conf: at('/app.conf', 'File'),
-        bin: at('/usr/bin'),
+        usrbin: at('/usr/bin'),
         ssl: at('/etc/ssl'),
       };
       await run(pod('site', 'node-1', volumes));
