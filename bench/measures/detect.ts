@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { getCondition, Lease, Node } from '@kubelab/api';
 import { createInformerFactory, type KubeClient } from '@kubelab/client';
@@ -22,6 +23,8 @@ interface Subject {
   readonly client: KubeClient;
   /** A folder on the lab's disk. */
   readonly folder: string;
+  /** The cgroup that the load must share with the lab. */
+  readonly cgroup?: string | undefined;
   operate(operation: 'kill' | 'start', node: string): Promise<unknown>;
 }
 
@@ -55,15 +58,17 @@ export const detectCompose: Measure = {
       lab.compose(...words).catch((error: Error) => {
         if (!error.message.includes('did not receive an exit event')) throw error;
       });
-    return rounds(context, { name: 'Compose', client, folder: lab.folder, operate });
+    // Without systemd, all containers together would get the CPU time of one loop, which no lab can run on.
+    const cgroup = ['/sys/fs/cgroup/cpu/docker'].find((path) => existsSync(path));
+    return rounds(context, { name: 'Compose', client, folder: lab.folder, cgroup, operate });
   },
 };
 
 /** The time starts at the last heartbeat, because on a busy machine the kill command itself takes seconds. */
 async function rounds(context: BenchContext, subject: Subject): Promise<Row[]> {
-  const { name, client, folder } = subject;
+  const { name, client, folder, cgroup } = subject;
   const silences = await watchSilences(context, client);
-  const load = () => loadMachine(LOOPS, WRITERS, folder, 2 * DETECTION_MS_MAX);
+  const load = () => loadMachine(LOOPS, WRITERS, folder, 2 * DETECTION_MS_MAX, cgroup);
   const kill = async (node: string) => {
     const count = silences.length;
     await subject.operate('kill', node);

@@ -21,14 +21,22 @@ export function startHog(processes: number, forMs: number): { stop(): void } {
 /**
  * Keeps all cores and the disk busy for at most `forMs`, with loops and with writers that sync files in `folder`.
  * Each has its own session, because Linux may give all processes of a session a single share of the CPU.
+ * They run in `cgroup`, if that folder is given.
  */
-export function loadMachine(loops: number, writers: number, folder: string, forMs: number): Disposable {
+export function loadMachine(
+  loops: number,
+  writers: number,
+  folder: string,
+  forMs: number,
+  cgroup?: string,
+): Disposable {
   const work = [
     ...Array.from({ length: loops }, () => ':'),
     ...Array.from({ length: writers }, (_, at) => `dd if=/dev/zero of=load-${at} bs=1M count=64 conv=fsync`),
   ];
+  const enter = cgroup === undefined ? '' : `echo $$ >${cgroup}/cgroup.procs; `;
   const children = work.map((step) =>
-    spawn('timeout', [String(forMs / 1000), 'sh', '-c', `while :; do ${step}; done`], {
+    spawn('timeout', [String(forMs / 1000), 'sh', '-c', `${enter}while :; do ${step}; done`], {
       cwd: folder,
       stdio: 'ignore',
       detached: true,
