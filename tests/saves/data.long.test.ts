@@ -188,6 +188,7 @@ for (const driver of ['netns', 'docker'])
         writeFileSync(page, text);
         return lab.ok(['cp', page, `node-1:${target}`]);
       };
+      await lab.ok(['save', 'without-site']);
       await copy('first', '/usr/share/site/pages/');
       await copy('first', '/app.conf');
       const volumes = {
@@ -208,7 +209,7 @@ for (const driver of ['netns', 'docker'])
         await onNode('node-1', 'cat /usr/share/site/pages/page /usr/bin/later /etc/ssl/later'),
         'firstkepttoo',
       );
-      await lab.ok(['reset', 'two']);
+      await lab.ok(['reset', 'without-site']);
     });
 
     test('a backup of a pod that keeps writing shows one point in time, and has all data', async () => {
