@@ -195,7 +195,7 @@ suite('a lecture with only Docker and Compose', { skip, timeout: 3_600_000 }, ()
     }
 
     await lab.kubelab('helm', 'install', 'shop', './chart', '--set=replicaCount=0');
-    assert.match(await inShell('helm list'), /^shop .*deployed/m);
+    assert.match(await inShell('helm list'), /^shop\s.*deployed/m);
   });
 
   test('the other commands work, or say what to do instead', async () => {
@@ -230,8 +230,10 @@ suite('a lecture with only Docker and Compose', { skip, timeout: 3_600_000 }, ()
   test('an interrupted reset starts the controller managers again', async () => {
     const name = `${lab.project}-interrupted`;
     const isDown = async () => /controller-manager-\d +(?! |running)/.test(await lab.kubelab('status'));
-    const running = () => lab.compose('ps', '--quiet', 'controller-manager-1', 'controller-manager-2');
+    const running = () =>
+      lab.run(['docker', 'ps', '--quiet', `--filter=name=${lab.project}-controller-manager`]);
     await lab.kubelab('save', 'now');
+    await lab.kubectl('scale', 'deployment/web', '--replicas=1');
     const reset = lab.attempt([
       'docker',
       'compose',
