@@ -9,13 +9,13 @@
 # Behind a proxy, or without a registry: docs/image.md.
 services:
   init:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     build:
       context: .
       dockerfile: images/Dockerfile
       args:
-        NODE_BASE: ${NODE_BASE:-node:24-trixie-slim}
+        NODE_BASE: ${NODE_BASE:-node:26-trixie-slim}
         HTTP_PROXY: null
         http_proxy: null
         HTTPS_PROXY: null
@@ -39,7 +39,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   etcd-1:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-1-1
     hostname: etcd-1
@@ -86,7 +86,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   etcd-2:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-2-1
     hostname: etcd-2
@@ -133,7 +133,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   etcd-3:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-3-1
     hostname: etcd-3
@@ -180,7 +180,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   apiserver-1:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-1-1
     hostname: apiserver-1
@@ -235,7 +235,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   apiserver-2:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-2-1
     hostname: apiserver-2
@@ -290,7 +290,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   lb-1:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-lb-1-1
     hostname: lb-1
@@ -325,7 +325,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   images-1:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-images-1-1
     hostname: images-1
@@ -372,7 +372,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-1:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-1-1
     hostname: node-1
@@ -455,7 +455,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-2:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-2-1
     hostname: node-2
@@ -538,7 +538,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-3:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-3-1
     hostname: node-3
@@ -621,7 +621,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-4:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-4-1
     profiles:
@@ -706,7 +706,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   node-5:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-5-1
     profiles:
@@ -791,7 +791,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   controller-manager-1:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-1-1
     hostname: controller-manager-1
@@ -842,7 +842,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   controller-manager-2:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-2-1
     hostname: controller-manager-2
@@ -893,7 +893,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   scheduler-1:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-1-1
     hostname: scheduler-1
@@ -926,7 +926,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   scheduler-2:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-2-1
     hostname: scheduler-2
@@ -959,7 +959,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   dashboard-1:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-dashboard-1-1
     hostname: dashboard-1
@@ -997,7 +997,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   publisher:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     network_mode: host
     userns_mode: host
@@ -1024,7 +1024,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   kubectl:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     profiles:
       - tools
@@ -1046,7 +1046,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   kubelab:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     profiles:
       - tools
@@ -1077,7 +1077,7 @@ services:
     labels:
       kubelab.version: 0.7.0
   shell:
-    image: kubelab:0.7.0-4c0ad760
+    image: kubelab:0.7.0-4e658e49
     pull_policy: never
     profiles:
       - tools

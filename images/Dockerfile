@@ -1,6 +1,6 @@
 # The image for all of a lab's containers: the control plane components, and the nodes, which each run their own container engine.
 # It uses only features of the classic builder, so that it works with docker build, BuildKit, and Compose v1 and v2.
-ARG NODE_BASE=node:24-trixie-slim
+ARG NODE_BASE=node:26-trixie-slim
 
 # Splits the build context into small folders, so that editing a source file does not reinstall everything. Only this stage copies from the
 # context directly, because the files that "npm run images" adds are missing in a fresh clone.

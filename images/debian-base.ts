@@ -32,6 +32,8 @@ export async function writeDebianBase(archive: string, folder: string, foreign?:
     ...(await findMmdebstrap(folder)),
     '--quiet',
     '--variant=minbase',
+    // Node.js needs this library.
+    '--include=libatomic1',
     ...(foreign === undefined ? [] : [`--architectures=${foreign.architecture}`, '--skip=check/qemu']),
     `--keyring=${KEYRING}`,
     // Use the same dpkg options as Debian's slim image.

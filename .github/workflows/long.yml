@@ -28,7 +28,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       # The tests use micromamba to install Helm, containerd and upstream Kubernetes.
       - uses: mamba-org/setup-micromamba@v2
@@ -59,7 +59,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: ./kubelab version
       - run: npm run sim:cluster -- --seeds "$((GITHUB_RUN_NUMBER * 5000 + 1))-$((GITHUB_RUN_NUMBER * 5000 + 5000))"

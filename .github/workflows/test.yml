@@ -22,10 +22,9 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      # Use the oldest supported Node.js version. kubelab then installs the newer Node.js that it runs on.
       - uses: actions/setup-node@v6
         with:
-          node-version: 18
+          node-version: 26
           cache: npm
       - run: ./kubelab version
       - run: npm run check
@@ -52,7 +51,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: ./kubelab version
       # The tests run as root, because they install tools with apt and create network namespaces for the netns driver.
@@ -74,7 +73,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: command -v kubectl || brew install kubernetes-cli
       - run: ./kubelab version

@@ -70,7 +70,7 @@ export class Wire {
    */
   async untilObjects(path: string, count: number, deletedAfter?: string): Promise<void> {
     const seen = new Set<string>();
-    for (let resumed = deletedAfter === undefined ? '' : `&resourceVersion=${deletedAfter}`; ; ) {
+    for (let resumed = deletedAfter === undefined ? '' : `&resourceVersion=${deletedAfter}`; ;) {
       const stream = await openWatch(this.#session(1), path + resumed, 'json');
       const lines = createInterface({ input: stream });
       stream.once('close', () => lines.close());

@@ -55,7 +55,7 @@ async function requestRows(client: KubeClient, pid: number): Promise<Row[]> {
 
   const row = async (what: string, count: number, request: (i: number) => Promise<unknown>): Promise<Row> => {
     const samples: number[] = [];
-    for (let i = 0; i < count; ) {
+    for (let i = 0; i < count;) {
       const before = await cpuNanoseconds(pid);
       const end = i + count / CHUNKS;
       for (; i < end; i++) await request(i);

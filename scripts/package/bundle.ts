@@ -92,7 +92,7 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
   }
 }
 
-/** Bundles the library into one ES module. It runs in the user's Node.js, which may be too old for the loader. */
+/** Bundles the library into one ES module, which runs in the user's own process. */
 export async function bundleLibrary(file: string): Promise<void> {
   await build({
     ...STRICT,

@@ -1,35 +1,24 @@
-// Prints the path of the Node.js that an installed kubelab runs on: the user's own if it is new enough, and
-// otherwise one that is downloaded once with npm. This file must run on Node.js 18.
+// Prints the path of the Node.js that an installed kubelab runs on. That is the user's own, unless it comes from
+// a Linux distribution. Such a build loads further files, so it does not run in the toolbox image.
 //
 // Node.js cannot be a dependency of the package. npm would link it into the project's node_modules/.bin, and all
 // scripts of that project would then run on it.
-const [major, minor] = process.versions.node.split('.').map(Number);
 const [cache, mode] = process.argv.slice(2);
 
-function ownNode({ isOptional = false } = {}) {
-  const { statSync } = require('node:fs');
-  const machine = `${process.platform}-${process.arch}`;
-  const build = require('./node-builds.json')[machine];
-  if (build === undefined && isOptional) return process.execPath;
-  if (build === undefined) throw new Error(`npm has no build for ${machine}`);
-  const path = require('node:path').resolve(cache, build.spec, 'node');
-  if (statSync(path, { throwIfNoEntry: false }) !== undefined) return path;
-  const hasTried = statSync(require('node:path').dirname(path), { throwIfNoEntry: false }) !== undefined;
-  if (isOptional && (hasTried || mode === '--no-download')) return process.execPath;
-  if (mode === '--no-download') process.exit(1);
-  process.stderr.write(`kubelab: downloading ${build.spec} into ${cache}\n`);
-  download(build, path);
-  return path;
-}
-
-/**
- * A distribution's Node.js is a shared library that loads further files, so it does not run in the toolbox image.
- * All else works with it, so it is used if the download has failed once.
- */
+/** Downloads the official build once. All but the toolbox works without it, so a failed download is not repeated. */
 function portableNode() {
-  if (process.platform !== 'linux' || !process.config.variables.node_shared) return process.execPath;
+  const { existsSync } = require('node:fs');
+  const build = require('./node-builds.json')[`${process.platform}-${process.arch}`];
+  if (build === undefined) return process.execPath;
+  const folder = require('node:path').resolve(cache, build.spec);
+  const path = `${folder}/node`;
+  if (existsSync(path)) return path;
+  if (existsSync(folder) || mode === '--no-download') return process.execPath;
+
+  process.stderr.write(`kubelab: downloading ${build.spec} into ${cache}\n`);
   try {
-    return ownNode({ isOptional: true });
+    download(build, path);
+    return path;
   } catch (error) {
     process.stderr.write(`kubelab: continuing with ${process.execPath}: ${error.message}\n`);
     return process.execPath;
@@ -70,12 +59,12 @@ function download({ spec, integrity }, path) {
   }
 }
 
-try {
-  process.stdout.write(major > 24 || (major === 24 && minor >= 12) ? portableNode() : ownNode());
-} catch (error) {
+if (Number.parseInt(process.versions.node, 10) < 26) {
   process.stderr.write(
-    `kubelab: could not install Node.js 24: ${error.message}\n` +
-      `Try again, or install Node.js 24.12 or later yourself (you have ${process.versions.node}).\n`,
+    `kubelab: Node.js 26 or later is required (found ${process.version}); see https://nodejs.org/en/download\n`,
   );
   process.exitCode = 1;
+} else {
+  const isShared = process.platform === 'linux' && process.config.variables.node_shared;
+  process.stdout.write(isShared ? portableNode() : process.execPath);
 }

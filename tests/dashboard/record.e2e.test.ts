@@ -13,7 +13,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { discover } from '@kubelab/controller-manager/discovery';
 import type { Recording } from '@kubelab/inspect/recording';
 import { unpackedText } from '@kubelab/inspect/recording-file';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Browser, Page } from 'playwright-core';
 import { findBrowser, launchBrowser } from '../support/browser.ts';
 import { execute, ROOT, TestLab } from '../support/lab.ts';
@@ -247,7 +247,7 @@ suite('a recording', { timeout: 900_000 }, () => {
             : [object.metadata.uid, object.metadata.resourceVersion],
         );
       const { first: min, last: max } = recording.history;
-      const [revisions = []] = fc.sample(
+      const [revisions = []] = await fc.sample(
         fc.uniqueArray(fc.noBias(fc.integer({ min, max })), { minLength: 50, maxLength: 50 }),
         { seed: 1 },
       );

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
+import { copyFile, mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { longTest, test } from '@kubelab/component-base/testing';
 import { installNodeAndNpm, MACHINE_PATH, writeFreshClone } from '../support/clone.ts';
-import { execute, must, TestLab } from '../support/lab.ts';
+import { execute, must, ROOT, TestLab } from '../support/lab.ts';
 
-/** Each row has a Node.js version and the npm version that users get with it, either bundled or from a Linux distribution. */
+/** The first release of Node.js 26, and the latest one with the next version of npm. */
 const VERSIONS = [
-  ['18.20.8', '10.8.2', test],
-  ['18.19.0', '9.2.0', longTest],
-  ['22.11.0', '10.9.0', longTest],
-  ['24.4.0', '11.4.2', longTest],
+  ['26.0.0', '11.12.1', test],
+  ['26.15.1', '12.2.3', longTest],
 ] as const;
 
 for (const [node, npm, declare] of VERSIONS)
@@ -38,6 +38,19 @@ for (const [node, npm, declare] of VERSIONS)
     assert.ok(existsSync(join(clone, '.cache/members/current/kubelet.js')), 'the members were bundled');
     // Other npm scripts must run with the same Node.js version as the lab.
     const version = await inClone('npm', 'exec', '--call', 'node --version');
-    assert.match(must('npm exec', version), /^v24\./);
+    assert.match(must('npm exec', version), /^v26\./);
     must('down', await inClone('./kubelab', 'down', '--name', lab.name));
   });
+
+test('with an older Node.js, the launcher names the required version and installs nothing', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'kubelab-test-'));
+  for (const file of ['kubelab', 'package-lock.json'])
+    await copyFile(join(ROOT, file), join(folder.path, file));
+  await writeFile(join(folder.path, 'node'), '#!/bin/sh\necho v24.21.0', { mode: 0o755 });
+
+  const env = { PATH: `${folder.path}:${MACHINE_PATH}` };
+  const { code, stderr } = await execute(join(folder.path, 'kubelab'), ['version'], { env });
+  assert.equal(code, 1);
+  assert.match(stderr, /Node.js 26 or later is required \(found v24.21.0\)/);
+  assert.ok(!existsSync(join(folder.path, 'node_modules')));
+});

@@ -9,9 +9,8 @@ import { installNodeAndNpm, writeFreshClone } from '../support/clone.ts';
 import { install, runIn } from '../support/package.ts';
 
 const VERSIONS = [
-  { node: '20.20.2', npm: '10', gitFlags: [] },
-  { node: '22.22.2', npm: '11', gitFlags: [] },
-  { node: '26.15.0', npm: '12', gitFlags: ['--allow-git=root'] },
+  { node: '26.0.0', npm: '11', gitFlags: [] },
+  { node: '26.15.1', npm: '12', gitFlags: ['--allow-git=root'] },
 ];
 const LIBRARY_USER = `import { createLab } from 'kubelab';
 const lab = await createLab({ light: true });
@@ -55,7 +54,7 @@ for (const { node, npm, gitFlags } of VERSIONS) {
         '--no-audit',
         archive(),
       ]);
-      assert.match(await runIn(top, ['global/bin/kubelab', 'version']), /^kubelab .* Node v2[46]\./);
+      assert.match(await runIn(top, ['global/bin/kubelab', 'version']), /^kubelab .* Node v26\./);
     });
 
     test('a project installs the archive, and keeps its Node.js', () =>

@@ -44,11 +44,6 @@ suite('the installed package', { timeout: 600_000 }, () => {
     assert.equal(inScript, await run('node', ['-p', 'process.execPath']));
   });
 
-  test('the library loads without getBuiltinModule, which Node 18 lacks', async () => {
-    const script = "delete process.getBuiltinModule; console.log(typeof (await import('kubelab')).createLab)";
-    assert.equal((await run('node', ['--input-type=module', '-e', script])).trim(), 'function');
-  });
-
   test("the installed package's envtest binaries run a cluster that describes its API", async (t) => {
     const words = [`XDG_CACHE_HOME=${folder}/cache`, join('node_modules', '.bin', 'kubelab'), 'envtest'];
     const { admin } = await startEnvtest(t, (await run('env', [...words, '--controllers'])).trimEnd());

@@ -308,7 +308,7 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
     const squat = ['--detach', '--rm', '--network', `kubelab-${lab.name}`, '--entrypoint', 'sleep', image];
     const format = '--format={{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}';
     const squatters: string[] = [];
-    for (let address = ''; !before.includes(address); ) {
+    for (let address = ''; !before.includes(address);) {
       assert.ok(squatters.length < 30, `no container got one of the addresses ${before.join(', ')}`);
       const id = (await docker('run', ...squat, '600')).trim();
       squatters.push(id);

@@ -325,7 +325,7 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
       for (const via of nodes) await works({ via, to: `http://${via}:${nodePort}` });
 
       const requests = new Map<string, PathRequest>();
-      for (const read = snapshot(); requests.size < REQUESTS_PER_ROUND; ) {
+      for (const read = snapshot(); requests.size < REQUESTS_PER_ROUND;) {
         const request = generate.request(pods, services);
         // Whether an ipBlock admits an outside client depends on an address that `why` is not told. Any other unknown is a failure.
         if (

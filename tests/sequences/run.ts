@@ -151,7 +151,7 @@ export async function until(
   ];
   const startMs = performance.now();
 
-  for (let confirmations = 0; ; ) {
+  for (let confirmations = 0; ;) {
     const found: Problem[][] = await Promise.resolve().then(look).catch(unreadable);
     const verdicts = found.map((problems) => problems.filter(counts));
     if (verdicts.some((problems) => problems.length === 0)) return verdicts;

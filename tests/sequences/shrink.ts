@@ -40,7 +40,7 @@ export async function shrink<S extends AnySequence>(
 
   // After a success, the next candidate has the same position, so that earlier ones are not tried again.
   const pass = async (candidatesOf: (sequence: S) => S[]) => {
-    for (let at = 0, candidate; (candidate = candidatesOf(best.sequence)[at]); )
+    for (let at = 0, candidate; (candidate = candidatesOf(best.sequence)[at]);)
       if (!(await fails(candidate))) at++;
   };
 

@@ -146,7 +146,7 @@ class Simulation {
   }
 
   async run(): Promise<SimulationResult> {
-    for (let i = 0; i < this.#options.eventCount; ) if (await this.#step()) i++;
+    for (let i = 0; i < this.#options.eventCount;) if (await this.#step()) i++;
     await this.#heal();
     const keysSearched = this.#accounts();
     const watchEventCount = this.#watches.reduce((sum, { eventCount }) => sum + eventCount, 0);

@@ -53,10 +53,10 @@ test('objects are found by key, namespace, owner and index', () => {
   assert.throws(() => indexer.byIndex('none', 'x'));
 });
 
-test('IDX-1 indexes stay consistent with their index functions after any sequence of changes', () => {
+test('IDX-1 indexes stay consistent with their index functions after any sequence of changes', async () => {
   const name = fc.constantFrom('a', 'b', 'c');
   const step = fc.record({ name, namespace: fc.constantFrom('x', 'y'), app: name, remove: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const indexer = new Indexer({ app: (o: KubeObject) => [o.metadata.labels?.app ?? ''] });
       for (const { name, namespace, app, remove } of steps) {

@@ -103,8 +103,8 @@ const text = fc
       `${sign}${whole}${fraction === undefined ? '' : `.${fraction}`}${unit}`,
   );
 
-test('QTY-1 the canonical form parses to the same amount and is stable', () => {
-  fc.assert(
+test('QTY-1 the canonical form parses to the same amount and is stable', async () => {
+  await fc.assert(
     fc.property(text, (given) => {
       const canonical = canonicalQuantity(given);
       assert.equal(parseQuantity(canonical).nanos, parseQuantity(given).nanos);
@@ -114,8 +114,8 @@ test('QTY-1 the canonical form parses to the same amount and is stable', () => {
   );
 });
 
-test('QTY-2 arithmetic is exact: adding and then subtracting gives the original amount', () => {
-  fc.assert(
+test('QTY-2 arithmetic is exact: adding and then subtracting gives the original amount', async () => {
+  await fc.assert(
     fc.property(text, text, (a, b) => {
       assert.equal(compareQuantities(subtractQuantities(addQuantities(a, b), b), a), 0);
       assert.equal(
@@ -127,8 +127,8 @@ test('QTY-2 arithmetic is exact: adding and then subtracting gives the original 
   );
 });
 
-test('any amount prints in every format without loss', () => {
-  fc.assert(
+test('any amount prints in every format without loss', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(-(2n ** 80n), 2n ** 80n), (nanos) => {
       for (const format of ['DecimalSI', 'DecimalExponent'] as const) {
         assert.equal(parseQuantity(formatQuantity({ nanos, format })).nanos, nanos);

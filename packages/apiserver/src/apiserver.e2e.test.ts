@@ -156,7 +156,7 @@ async function incrementConcurrently(increments: number): Promise<void> {
   const writer = async (index: number): Promise<void> => {
     const mine = clients[index % clients.length];
     if (mine === undefined) throw new Error('no client');
-    for (let done = 0; done < increments; ) {
+    for (let done = 0; done < increments;) {
       const found = await mine.get(ConfigMap, ref);
       try {
         await mine.update(ConfigMap, { ...found, data: { n: String(Number(found.data?.['n']) + 1) } });

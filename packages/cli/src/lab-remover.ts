@@ -1,4 +1,4 @@
-/** Removes temporary labs when their owner ends. The library imports this module, so it must load on Node 18. */
+/** Removes temporary labs when their owner ends. */
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { harmless } from '@kubelab/component-base/errors';

@@ -1,4 +1,4 @@
-/** Locates the folders that kubelab uses outside a lab's home. The library imports this module, so it must load on Node 18. */
+/** Locates the folders that kubelab uses outside a lab's home. */
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ChurnMap } from './churn-map.ts';
 
 fc.configureGlobal({ seed: 1 });
 
 const step = fc.record({ key: fc.nat(90), isAdded: fc.boolean() });
 
-test('behaves like a Map, including iteration order', () => {
-  fc.assert(
+test('behaves like a Map, including iteration order', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 1000 }), (steps) => {
       const map = new Map<number, number>();
       const churned = new ChurnMap<number, number>();

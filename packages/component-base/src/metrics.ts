@@ -51,7 +51,7 @@ export function histogram<const Label extends string>(
 /** Multiplies step by step, as Go's client does, so that the `le` labels have the same rounding as upstream's. */
 export function exponentialBuckets(first: number, factor: number, count: number): number[] {
   const bounds = [first];
-  for (let bound = first; bounds.length < count; ) bounds.push((bound *= factor));
+  for (let bound = first; bounds.length < count;) bounds.push((bound *= factor));
   return bounds;
 }
 

@@ -32,7 +32,7 @@ async function readProcess(pid: number): Promise<ProcessEntry | undefined> {
 export async function descendants(roots: readonly number[]): Promise<ProcessEntry[]> {
   const all = await allProcesses();
   const wanted = new Set(roots);
-  for (let before = -1; before !== wanted.size; ) {
+  for (let before = -1; before !== wanted.size;) {
     before = wanted.size;
     for (const { pid, parent } of all) if (wanted.has(parent)) wanted.add(pid);
   }

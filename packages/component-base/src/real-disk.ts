@@ -111,7 +111,7 @@ const QUICK_WRITE_MS = 0.5;
 const adaptiveWait = new AdaptiveWait(QUICK_WRITE_MS);
 
 function writeNow(fd: number, data: Uint8Array, position: number): void {
-  for (let done = 0; done < data.length; )
+  for (let done = 0; done < data.length;)
     done += writeSync(fd, data, done, data.length - done, position + done);
 }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Deployment, Endpoints, type NewObject, Pod, ReplicaSet, Service } from '@kubelab/api';
 import { rfc3339, seededRandom } from '@kubelab/component-base';
 import { repetitions } from '@kubelab/component-base/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { deploymentController } from './deployment/controller.ts';
 import { endpointSliceController } from './endpoint-slice/controller.ts';
 import { endpointsController } from './endpoints/controller.ts';
@@ -120,7 +120,7 @@ for (const [id, leaders] of [
   test(`${id} with ${leaders} leader(s), the cluster converges after random edits and failures, and then writes stop`, async () => {
     const step = fc.tuple(fc.constantFrom(...actions), fc.nat(1000));
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 15 }), fc.nat(), async (steps, seed) => {
+      fc.property(fc.array(step, { maxLength: 15 }), fc.nat(), async (steps, seed) => {
         const random = seededRandom(seed);
         const harness = await start(seed, leaders);
         const { client } = harness;

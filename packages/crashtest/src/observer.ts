@@ -102,7 +102,7 @@ export class Observer implements Disposable {
     const isBehind = () =>
       [...listed].some(([key, revision]) => revisionAt(key) < revision && !hasChanged(key, revision)) ||
       watched.objects.values().some(isDeleted);
-    for (const untilMs = realClock.monotonic() + CATCH_UP_MS; isBehind() && realClock.monotonic() < untilMs; )
+    for (const untilMs = realClock.monotonic() + CATCH_UP_MS; isBehind() && realClock.monotonic() < untilMs;)
       await realClock.sleep(2);
   }
 

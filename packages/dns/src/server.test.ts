@@ -162,7 +162,7 @@ suite('DNS server', () => {
     const whole = await new Promise<Uint8Array>((resolve) => {
       const reader = new FrameReader();
       const socket = connect(server.port, '127.0.0.1', () => socket.write(frame(query)));
-      socket.on('data', (data) => {
+      socket.on('data', (data: Buffer) => {
         for (const message of reader.push(data)) {
           socket.destroy();
           resolve(message);

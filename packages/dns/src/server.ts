@@ -85,7 +85,7 @@ export class DnsListener {
     const reader = new FrameReader();
     socket.setTimeout(TCP_IDLE_MS, () => socket.destroy());
     socket.on('error', () => socket.destroy());
-    socket.on('data', (data) => {
+    socket.on('data', (data: Buffer) => {
       for (const message of reader.push(data)) {
         void this.#answer(message, 'tcp', client).then(
           (reply) => reply !== undefined && socket.write(frame(reply)),

@@ -118,7 +118,7 @@ function askByTcp(server: string, message: Uint8Array, timeoutMs: number): Promi
       socket.destroy();
       resolve(answer);
     };
-    socket.on('data', (data) => {
+    socket.on('data', (data: Buffer) => {
       const [answer] = reader.push(data);
       if (answer !== undefined) finish(isAnswerTo(message, answer) ? Buffer.from(answer) : 'failed');
     });

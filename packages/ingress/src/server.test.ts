@@ -2,7 +2,12 @@ import assert from 'node:assert/strict';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { createServer, get, request as httpRequest, type IncomingMessage, type Server } from 'node:http';
-import { connect as connectHttp2, constants, createServer as createHttp2Server } from 'node:http2';
+import {
+  connect as connectHttp2,
+  constants,
+  createServer as createHttp2Server,
+  type ServerHttp2Stream,
+} from 'node:http2';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
@@ -312,7 +317,7 @@ suite('ingress server', () => {
 
   test('gRPC calls are forwarded with their trailers', async () => {
     const server = createHttp2Server();
-    server.on('stream', (stream) => {
+    server.on('stream', (stream: ServerHttp2Stream) => {
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
       stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
       stream.pipe(stream);
@@ -504,7 +509,7 @@ suite('ingress server', () => {
 
   test("a backend's gRPC status is forwarded unchanged, and a dead backend results in UNAVAILABLE", async () => {
     const server = createHttp2Server();
-    server.on('stream', (stream, headers) => {
+    server.on('stream', (stream: ServerHttp2Stream, headers) => {
       stream.on('error', () => undefined);
       const head = { ':status': 200, 'content-type': 'application/grpc' };
       if (headers[':path'] === '/refused')

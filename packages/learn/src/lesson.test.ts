@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { textOf } from '@kubelab/ui-common/lesson';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { elementsOf } from './core/markdown.ts';
 import { NO_PROGRESS, type Progress, REPORTS, withStep } from './core/progress.ts';
 import { type Driver, riskNotice } from './core/risks.ts';
@@ -74,11 +74,11 @@ test('files with a byte-order mark or CRLF are read like plain UTF-8', () => {
   assert.equal(readAssets(lesson).files[0]?.bytes.toString(), '#!/bin/sh\ntrue\n');
 });
 
-test('for any invalid index.json, the error message names the file and the field', () => {
+test('for any invalid index.json, the error message names the file and the field', async () => {
   const course = write({ 'course/index.json': { details: { steps: [{}, { verify: 7 }] } } });
   assert.throws(() => readLesson(course), /index\.json: details\.steps\[1\]\.verify is not a string/);
   const value = fc.jsonValue({ maxDepth: 2 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ intro: value, steps: value, assets: value }, { requiredKeys: [] }), (details) => {
       try {
         assert.ok(parseScenario(JSON.stringify({ details }), 'x').pages.length >= 2);
@@ -217,11 +217,11 @@ test("the consent prompt lists the privileged pods and host paths in a lesson's 
   assert.match(noticeFor([lesson], 'hollow'), /scripts are not run/);
 });
 
-test("LEARN-5 a lesson's text cannot add control characters or lines to the consent prompt", () => {
+test("LEARN-5 a lesson's text cannot add control characters or lines to the consent prompt", async () => {
   const unit = fc.constantFrom(...'\x1b\x07\b\r\n\x9b\u202e\u2028\u200b[2Ja/ '.split(''));
   const notice = (text: string) =>
     riskNotice([{ title: text, folder: text, files: [[text, `hostPath: {path: /${text}}`]] }], 'netns');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit, maxLength: 400 }), (text) => {
       assert.doesNotMatch(notice(text), /(?!\n)[\p{C}\p{Zl}]/u);
       assert.equal(notice(text).split('\n').length, notice('a').split('\n').length);

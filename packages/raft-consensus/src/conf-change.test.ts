@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type ConfChangeStep,
   ConfChangeError,
@@ -77,7 +77,7 @@ test('a configuration change is unchanged after an encode and decode round trip'
   assert.deepEqual(decodeConfChange(encodeConfChange(change)), change);
 });
 
-test('RAFT-14 after any sequence of changes, configurations are valid and the quorums of consecutive ones overlap', () => {
+test('RAFT-14 after any sequence of changes, configurations are valid and the quorums of consecutive ones overlap', async () => {
   const ids = ['1', '2', '3', '4', '5'];
   const step = fc.record({
     type: fc.constantFrom<ConfChangeStep['type']>('add-voter', 'add-learner', 'remove'),
@@ -88,7 +88,7 @@ test('RAFT-14 after any sequence of changes, configurations are valid and the qu
     steps: fc.array(step, { maxLength: 3 }),
     context: fc.constant(''),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 8 }), fc.subarray(ids), (changes, some) => {
       let conf = confOf(['1', '2', '3']);
       for (const each of changes) {

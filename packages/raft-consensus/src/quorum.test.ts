@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { quorumIndex, type VoteResult, voteResult } from './quorum.ts';
 
 fc.configureGlobal({ seed: 1 });
@@ -33,8 +33,8 @@ function naiveVote(
   return wins(true) ? 'pending' : 'lost';
 }
 
-test('the quorum index is the highest index that a majority in both halves of a joint config has reached', () => {
-  fc.assert(
+test('the quorum index is the highest index that a majority in both halves of a joint config has reached', async () => {
+  await fc.assert(
     fc.property(halves, fc.array(fc.nat(20), { minLength: 7, maxLength: 7 }), (conf, indexes) => {
       const at = new Map(IDS.map((id, i) => [id, indexes[i] ?? 0]));
       assert.equal(
@@ -46,9 +46,9 @@ test('the quorum index is the highest index that a majority in both halves of a 
   );
 });
 
-test('a vote is decided as soon as the remaining voters can no longer change the result, and not earlier', () => {
+test('a vote is decided as soon as the remaining voters can no longer change the result, and not earlier', async () => {
   const vote = fc.option(fc.boolean(), { nil: undefined });
-  fc.assert(
+  await fc.assert(
     fc.property(halves, fc.array(vote, { minLength: 7, maxLength: 7 }), (conf, answers) => {
       const votes = new Map<string, boolean>();
       for (const [i, answer] of answers.entries()) if (answer !== undefined) votes.set(IDS[i] ?? '', answer);
@@ -61,8 +61,8 @@ test('a vote is decided as soon as the remaining voters can no longer change the
   );
 });
 
-test('two quorums of one configuration always share a voter', () => {
-  fc.assert(
+test('two quorums of one configuration always share a voter', async () => {
+  await fc.assert(
     fc.property(halves, someIds(0), someIds(0), (conf, some, others) => {
       const wins = (ids: string[]): boolean => voteResult(conf, (id) => ids.includes(id)) === 'won';
       fc.pre(wins(some) && wins(others));

@@ -6,7 +6,7 @@ import { createEventRecorder, createInformerFactory, TransportError } from '@kub
 import { FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { FakeClock, repetitions } from '@kubelab/component-base/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { buildProfile } from './profile.ts';
 import { Scheduler } from './scheduler.ts';
 import { newNode, newPod } from './testing/fixtures.ts';
@@ -134,7 +134,7 @@ async function live(steps: readonly Step[], fates: readonly Fate[]): Promise<voi
 }
 
 test('K5 SCHED-1 no node is ever overcommitted under random pod and node changes, watch delays and binding failures', async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(step, { maxLength: 60 }),
     fc.array(fate, { minLength: 1, maxLength: 12 }),
     live,

@@ -72,7 +72,7 @@ function stopProcesses({ lab }: Session, others: readonly number[]): number[] {
     stopped.has(Number(statusOf(pid)[1])) ||
     readIfPresent(`/proc/${pid}/environ`)?.includes(`KUBELAB_HOME=${lab.home}\0`);
 
-  for (let count = -1; count < stopped.size; ) {
+  for (let count = -1; count < stopped.size;) {
     count = stopped.size;
     for (const pid of readdirSync('/proc').map(Number).filter(Boolean)) {
       if (stopped.has(pid) || !isOwn(pid)) continue;

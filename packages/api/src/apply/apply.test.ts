@@ -238,12 +238,12 @@ describe('server-side apply', () => {
     assert.doesNotThrow(() => applyServerSide(definitions, undefined, patch, by('me')));
   });
 
-  test('API-3 the applier owns exactly the applied fields, and all of them are in the result', () => {
+  test('API-3 the applier owns exactly the applied fields, and all of them are in the result', async () => {
     const data = fc.dictionary(fc.constantFrom('a', 'b', 'c', 'd'), fc.constantFrom('1', '2'), {
       minKeys: 1,
     });
     const step = fc.record({ manager: fc.constantFrom('x', 'y', 'z'), data });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
         let live: KubeObject | undefined;
         for (const { manager, data: wanted } of steps) {
@@ -303,8 +303,8 @@ describe('field sets', () => {
     return root;
   });
 
-  test('union, intersection and difference of field sets obey the laws of set algebra', () => {
-    fc.assert(
+  test('union, intersection and difference of field sets obey the laws of set algebra', async () => {
+    await fc.assert(
       fc.property(rooted, rooted, (a, b) => {
         assert.ok(isEqual(union(difference(a, b), intersection(a, b)), a));
         assert.ok(isEqual(union(a, b), union(b, a)));
@@ -313,8 +313,8 @@ describe('field sets', () => {
     );
   });
 
-  test('a field set is unchanged after conversion to FieldsV1 and back', () => {
-    fc.assert(
+  test('a field set is unchanged after conversion to FieldsV1 and back', async () => {
+    await fc.assert(
       fc.property(rooted, (a) => {
         assert.ok(isEqual(fromFieldsV1(JSON.parse(JSON.stringify(toFieldsV1(a)))), a));
       }),

@@ -45,9 +45,9 @@ describe('protobuf bodies recorded from kubectl 1.33', () => {
       assert.deepEqual(decoded, { object, unknown: [] });
     });
 
-    test(`rejects a truncated ${name}, and never crashes on corrupted bytes`, () => {
+    test(`rejects a truncated ${name}, and never crashes on corrupted bytes`, async () => {
       const body = Uint8Array.from(Buffer.from(hex, 'hex'));
-      fc.assert(
+      await fc.assert(
         fc.property(fc.nat(body.length - 1), fc.nat(255), (at, byte) => {
           for (const damaged of [body.slice(0, at), body.with(at, byte)]) {
             try {
@@ -99,14 +99,14 @@ describe('JSON bodies', () => {
     );
   });
 
-  test('API-2 decoding is idempotent', () => {
+  test('API-2 decoding is idempotent', async () => {
     const leaf = fc.oneof(fc.string(), fc.integer(), fc.boolean(), fc.constant(null));
     const anyJson = fc.object({ maxDepth: 4, values: [leaf] });
     const container = fc.record({
       name: fc.string(),
       env: fc.array(fc.record({ name: fc.string(), x: anyJson })),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(container), fc.dictionary(fc.string(), fc.string()), (containers, labels) => {
         const body = { apiVersion: 'v1', kind: 'Pod', metadata: { labels }, spec: { containers } };
         const once = decodeObject(bytes(body), undefined);
@@ -252,8 +252,8 @@ describe('YAML bodies', () => {
   });
 });
 
-test('parseJson matches JSON.parse on any JSON value, and never falsely reports duplicate keys', () => {
-  fc.assert(
+test('parseJson matches JSON.parse on any JSON value, and never falsely reports duplicate keys', async () => {
+  await fc.assert(
     fc.property(fc.json(), (text) => {
       const { value, duplicates } = parseJson(text);
       assert.deepEqual(value, JSON.parse(text));

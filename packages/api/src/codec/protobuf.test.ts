@@ -34,11 +34,11 @@ function decoded(resource: ServedResource, random: (below: number) => number): K
 }
 
 describe('protobuf and JSON encode the same content', () => {
-  test('random objects of every kind except CRDs survive a protobuf round trip', () => {
+  test('random objects of every kind except CRDs survive a protobuf round trip', async () => {
     // Skip CRDs, because random ones have strings where a schema, boolean or list is required. The next test covers valid CRDs.
     const kinds = everyResource.filter(({ kind }) => kind !== 'CustomResourceDefinition');
     let objectCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.constantFrom(...kinds), (seed, resource) => {
         const object = decoded(resource, randomFrom(seed));
         if (object === undefined) return;
@@ -109,10 +109,10 @@ test('all list kinds use the same field numbers for metadata and items', () => {
   }
 });
 
-test('a protobuf list assembled from separately encoded items equals the list encoded in one step', () => {
+test('a protobuf list assembled from separately encoded items equals the list encoded in one step', async () => {
   const type = { apiVersion: 'v1', kind: 'PodList' };
   const metadata = { resourceVersion: '7' };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat({ max: 20_000 })), (lengths) => {
       const pods = lengths.map((length) => ({ metadata: { name: 'x'.repeat(length) } }));
       const items = pods.map((pod) => encodeProtobufItem('Pod', pod));
@@ -140,9 +140,9 @@ test('integers, strings and times round-trip at the limits of their range', () =
   assert.deepEqual(decodeProtobuf('LeaseSpec', encodeProtobuf('LeaseSpec', spec)), spec);
 });
 
-test('random bytes are rejected without a crash', () => {
+test('random bytes are rejected without a crash', async () => {
   const kinds = everyResource.filter(({ isStored }) => isStored);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(),
       fc.constantFrom(...kinds),

@@ -102,8 +102,8 @@ describe('merge patch', () => {
     test(name, () => assert.deepEqual(mergePatch(object, patch), want));
   }
 
-  test('applying a JSON merge patch twice gives the same result as applying it once', () => {
-    fc.assert(
+  test('applying a JSON merge patch twice gives the same result as applying it once', async () => {
+    await fc.assert(
       fc.property(fc.object(), fc.object(), (object, patch) => {
         const once = mergePatch(object, patch);
         assert.deepEqual(mergePatch(once, patch), once);
@@ -289,13 +289,13 @@ describe('strategic merge patch', () => {
     });
   }
 
-  test('a strategic merge patch behaves like a merge patch if there are no lists or directives', () => {
+  test('a strategic merge patch behaves like a merge patch if there are no lists or directives', async () => {
     const plain = fc.object({
       withNullPrototype: false,
       values: [fc.integer(), fc.string(), fc.constant(null)],
     });
     const noArrays = plain.filter((o) => !JSON.stringify(o).includes('['));
-    fc.assert(
+    await fc.assert(
       fc.property(noArrays, noArrays, (object, patch) => {
         assert.deepEqual(strategicMergePatch('PodSpec', object, patch), mergePatch(object, patch));
       }),
@@ -314,12 +314,12 @@ describe('strategic merge patch', () => {
     assert.ok(process.cpuUsage(started).user < 5_000_000);
   });
 
-  test('applying a strategic merge patch twice gives the same result as applying it once', () => {
+  test('applying a strategic merge patch twice gives the same result as applying it once', async () => {
     const names = fc.constantFrom('a', 'b', 'c', 'd');
     const containers = fc.uniqueArray(fc.record({ name: names, image: fc.string() }), {
       selector: (c) => c.name,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(containers, containers, containers, (original, patch, order) => {
         const wanted = {
           containers: patch,

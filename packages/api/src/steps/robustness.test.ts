@@ -26,9 +26,9 @@ function decoded(rt: ServedResource, random: (below: number) => number): KubeObj
   }
 }
 
-test('random objects never cause an exception, only field errors', () => {
+test('random objects never cause an exception, only field errors', async () => {
   const stored = resources.filter((rt) => rt.isStored);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), fc.constantFrom(...stored), (seed, rt) => {
       const random = randomFrom(seed);
       const [object, other] = [decoded(rt, random), decoded(rt, random)];

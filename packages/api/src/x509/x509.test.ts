@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { attempt } from '@kubelab/component-base';
 import { repetitions } from '@kubelab/component-base/testing';
 import { certificateOfDer, namesOfCertificate } from './certificate.ts';
@@ -81,12 +81,12 @@ suite('certificate requests', () => {
     assert.throws(() => certificateRequestOfDer(block.bytes.subarray(0, -1)), /data truncated/);
   });
 
-  test('corrupted requests are rejected without a crash', () => {
+  test('corrupted requests are rejected without a crash', async () => {
     const [block] = pemBlocks(ecRequest);
     assert.ok(block);
     const { bytes } = block;
     const places = fc.array(fc.tuple(fc.nat(bytes.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(places, (changes) => {
         const damaged = Buffer.from(bytes);
         for (const [at, byte] of changes) damaged[at] = byte;
@@ -97,7 +97,7 @@ suite('certificate requests', () => {
       }),
       { numRuns: repetitions(2000) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (any) => {
         assert.equal(
           attempt(() => certificateRequestOfDer(Buffer.from(any))),

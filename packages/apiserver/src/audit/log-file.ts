@@ -51,7 +51,7 @@ export class LogFile {
     // Only rotate regular files. Rotation renames the path, which must not happen to a device, a pipe or a symlink such as /dev/stdout.
     if (isFull && path !== '-' && lstatSync(path, { throwIfNoEntry: false })?.isFile() === true)
       this.#rotate();
-    for (let at = 0; at < bytes.length; ) at += writeSync(this.#descriptor, bytes, at);
+    for (let at = 0; at < bytes.length;) at += writeSync(this.#descriptor, bytes, at);
     this.#bytes += bytes.length;
   }
 

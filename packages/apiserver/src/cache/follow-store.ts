@@ -76,7 +76,7 @@ export function followStore(
 
   /** If etcd has compacted the write's revision, looks for it at the last revision that we saw. Returns false if that is gone too. */
   async function isStored({ key, modRevision, value }: KeyValue, connection: number): Promise<boolean> {
-    for (let at = modRevision; ; ) {
+    for (let at = modRevision; ;) {
       try {
         const { revision, kvs } = await store.range({ key, revision: at });
         const [found] = kvs;

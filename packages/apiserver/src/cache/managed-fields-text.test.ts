@@ -6,7 +6,7 @@ import { CacheEntry, encodeForStore } from './entry.ts';
 
 fc.configureGlobal({ seed: 1 });
 
-test('a cache entry can return its object with or without managedFields, for any object', () => {
+test('a cache entry can return its object with or without managedFields, for any object', async () => {
   const word = fc.oneof(
     fc.string(),
     fc.constantFrom('"managedFields":[', '\\', '"}]', '{[', ',"managedFields":[{}]'),
@@ -22,7 +22,7 @@ test('a cache entry can return its object with or without managedFields, for any
     managedFields: fc.option(entries, { nil: undefined }),
     nested: fc.record({ metadata: fc.record({ managedFields: entries }) }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(objects, (made) => {
       // Round-trip the generated values through JSON, so that the test compares plain objects.
       const { labels, managedFields, nested } = JSON.parse(JSON.stringify(made)) as typeof made;

@@ -42,10 +42,10 @@ const changeOf = fc.record({
 });
 const changes = fc.array(changeOf, { size: 'medium' });
 
-test('a watch that uses an index gets the same events as a watch that checks every change', () => {
+test('a watch that uses an index gets the same events as a watch that checks every change', async () => {
   const eventsOf = (watcher: Watcher) =>
     watcher.take().map((event) => 'entry' in event && event.entry.frame(event.type).toString());
-  fc.assert(
+  await fc.assert(
     fc.property(changes, (given) => {
       const cache = new ResourceCache();
       cache.addIndex('step', ({ metadata }) => [metadata.labels?.['step'] ?? '']);
@@ -78,8 +78,8 @@ test('a watch that uses an index gets the same events as a watch that checks eve
   );
 });
 
-test("an entry's cached labels and protobuf match its current JSON", () => {
-  fc.assert(
+test("an entry's cached labels and protobuf match its current JSON", async () => {
+  await fc.assert(
     fc.property(changes, (given) => {
       const cache = new ResourceCache();
       for (const [i, { op, key, step }] of given.entries()) {
@@ -95,8 +95,8 @@ test("an entry's cached labels and protobuf match its current JSON", () => {
   );
 });
 
-test('a change is offered only to the watches of its key, label or namespace, and none misses an event', () => {
-  fc.assert(
+test('a change is offered only to the watches of its key, label or namespace, and none misses an event', async () => {
+  await fc.assert(
     fc.property(changes, (given) => {
       const cache = new ResourceCache();
       const open = (filter: WatchFilter) => cache.watchFromNow(0, filter, { wantsBookmarks: false });

@@ -5,9 +5,9 @@ import { LargeBody } from './large-body.ts';
 
 fc.configureGlobal({ seed: 1 });
 
-test('a large body is split into full-size chunks that add up to the whole body', () => {
+test('a large body is split into full-size chunks that add up to the whole body', async () => {
   const parts = fc.array(fc.uint8Array({ maxLength: 20 }));
-  fc.assert(
+  await fc.assert(
     fc.property(parts, fc.integer({ min: 1, max: 30 }), (given, pieceBytes) => {
       const body = new LargeBody(given);
       const pieces = Array.from(body.pieces(pieceBytes), (piece) => Buffer.from(piece));

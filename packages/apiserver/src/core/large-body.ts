@@ -18,7 +18,7 @@ export class LargeBody {
     const piece = Buffer.allocUnsafeSlow(Math.min(pieceBytes, this.length));
     let at = 0;
     for (const part of this.#parts) {
-      for (let from = 0; from < part.length; ) {
+      for (let from = 0; from < part.length;) {
         const room = piece.length - at;
         const taken = part.length - from <= room && from === 0 ? part : part.subarray(from, from + room);
         piece.set(taken, at);

@@ -125,7 +125,7 @@ test('later pages show the objects as they were at the first page, without readi
   await relabel('d', 'other');
   await relabel('g', 'web');
   const ranges = t.mock.method(Objects.prototype, 'rangeAt');
-  for (let next; (next = pages.at(-1).metadata.continue); )
+  for (let next; (next = pages.at(-1).metadata.continue);)
     pages.push(await list(`&limit=2&continue=${next}`));
   assert.deepEqual(
     pages.flatMap((page) => page.items),

@@ -3,7 +3,7 @@ import { after, before, suite, test } from 'node:test';
 import { IMAGE_PULLS_ANNOTATION } from '@kubelab/api/image-pulls';
 import { TRACE_HEADER, TRACE_LIMITS, type TraceRingPart, type TraceStep } from '@kubelab/api/trace';
 import { eventually } from '@kubelab/component-base/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { noteOf } from '../core/trace-note.ts';
 import { type Asked, asNode, Harness, pod } from '../testing/harness.ts';
 import { RING_CHARACTERS_MAX, TraceRing } from './ring.ts';
@@ -240,14 +240,14 @@ test('TRACE-1 a full trace buffer drops its oldest entries, and an unknown curso
   assert.deepEqual(ring.since(cursor).steps, []);
 });
 
-test('TRACE-2 arbitrary JSON is either parsed into a trace note that respects the size limits, or ignored', () => {
+test('TRACE-2 arbitrary JSON is either parsed into a trace note that respects the size limits, or ignored', async () => {
   const some = fc.oneof(fc.jsonValue(), fc.integer(), fc.string({ size: 'large' }));
   const item = fc.oneof(
     some,
     fc.dictionary(fc.constantFrom('revision', 'seenMs', 'what', 'detail', 'startMs', 'endMs', 'error'), some),
   );
   const list = fc.array(item, { maxLength: 30, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(some, fc.record({ by: some, causes: list, work: list, service: some })), (value) => {
       const { by = '', causes = [], work = [] } = noteOf(value) ?? {};
       assert.ok(

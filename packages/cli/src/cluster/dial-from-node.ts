@@ -69,7 +69,8 @@ async function dialFrom(lab: OpenLab, member: MemberPlan, host: string, port: nu
     .pipe(child.stdin)
     .on('error', harmless('the connection ends with the output of the process'))
     .on('close', () => input.resume());
-  return Duplex.from({ readable: child.stdout, writable: input })
+  // The type declarations lack this documented form, a pair of Node.js streams.
+  return Duplex.from({ readable: child.stdout, writable: input } as never)
     .on('error', harmless('destroying this stream also counts as an error'))
     .once('close', () => child.kill());
 }

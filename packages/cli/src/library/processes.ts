@@ -1,7 +1,7 @@
 /**
- * Runs a lab's operations in a helper process (`serve.ts`), because the operations need Node 24, change `process.env` and handle signals.
+ * Runs a lab's operations in a helper process (`serve.ts`), because the operations change `process.env` and handle signals.
  *
- * This file and `index.ts` run in the user's own process, which may use any Node version from 18 on. The only other kubelab code that they
+ * This file and `index.ts` run in the user's own process, and must load quickly. The only other kubelab code that they
  * may import is therefore `user-folders.ts`, `lab-remover.ts`, `errors.ts` and `remove-tree.ts`.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';

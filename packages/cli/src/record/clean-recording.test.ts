@@ -4,7 +4,7 @@ import { deflateSync, gunzipSync, gzipSync, inflateSync } from 'node:zlib';
 import { repetitions } from '@kubelab/component-base/testing';
 import type { Recording } from '@kubelab/inspect/recording';
 import { DATA_START, packRecording, unpackedText } from '@kubelab/inspect/recording-file';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { cleanRecording } from './clean-recording.ts';
 import { describeKind } from './kinds.ts';
 
@@ -124,7 +124,7 @@ function recordingWith(value: string, copy: string): Recording {
 
 const fileOf = (recording: Recording) => packRecording(`${DATA_START}</script>`, recording, 1e8).html;
 
-test('REC-1 a secret value cannot be recovered from the file, however its encodings are nested', () => {
+test('REC-1 a secret value cannot be recovered from the file, however its encodings are nested', async () => {
   const unit = fc.constantFrom(...('abcXYZ019 !"%&\'+/:<=\\_-ä€😀'.match(/./gu) ?? []));
   const line = fc.string({ unit, minLength: 2, maxLength: 60, size: 'max' }).map((text) => `Q${text}7`);
   const layer = fc.tuple(
@@ -132,7 +132,7 @@ test('REC-1 a secret value cannot be recovered from the file, however its encodi
     fc.constantFrom('', ' ', 'a ', 'ab ', 'got: '),
   );
   const layers = fc.array(layer, { maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line, { minLength: 1, maxLength: 3 }), layers, (lines, nesting) => {
       const hidden = lines.at(-1) ?? '';
       const copy = nesting.reduce((text, [name, before]) => ENCODERS[name]?.(before + text) ?? '', hidden);

@@ -121,7 +121,7 @@ async function oldestRevision(store: StoreGateway, url: string, last: number): P
 
 async function keysAt(store: StoreGateway, url: string, revision: number): Promise<KeyValue[]> {
   const found: KeyValue[] = [];
-  for (let { key } = ALL_KEYS; ; ) {
+  for (let { key } = ALL_KEYS; ;) {
     const request = { ...ALL_KEYS, key, revision, limit: PAGE_KEYS, serializable: true };
     const { kvs = [], more } = await store.askMember<Ranged>(url, 'kv/range', request, READ_MS);
     found.push(...kvs.map(decoded));

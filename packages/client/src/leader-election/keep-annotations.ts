@@ -17,7 +17,7 @@ export async function keepAnnotations(options: Options, signal: AbortSignal): Pr
   const { annotations, clock, log, retryPeriodMs } = options;
   if (annotations === undefined) return;
 
-  for (let written: string | undefined; ; ) {
+  for (let written: string | undefined; ;) {
     await clock.sleep(retryPeriodMs, signal).catch(harmless('only an abort interrupts the sleep'));
     if (signal.aborted) return;
 

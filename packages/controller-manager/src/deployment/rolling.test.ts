@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Deployment, ReplicaSet } from '@kubelab/api';
 import { type Random, seededRandom } from '@kubelab/component-base';
 import { repetitions } from '@kubelab/component-base/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { sum } from '../shared/objects.ts';
 import { draftOf } from './draft.ts';
 import { rolloutLimits } from './limits.ts';
@@ -187,12 +187,12 @@ class Rollout {
   }
 }
 
-test('K2 a rollout stays within maxSurge and maxUnavailable despite random failures, and completes', () => {
+test('K2 a rollout stays within maxSurge and maxUnavailable despite random failures, and completes', async () => {
   const share = fc.oneof(
     fc.integer({ min: 0, max: 5 }),
     fc.integer({ min: 0, max: 100 }).map((n) => `${n}%`),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 20 }),
       share,

@@ -11,7 +11,7 @@ import {
   Service,
 } from '@kubelab/api';
 import type { FakeKubeClient } from '@kubelab/client/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { clusterDnsController } from '../cluster-dns/controller.ts';
 import { endpointsController } from '../endpoints/controller.ts';
 import { startHarness } from '../testing/harness.ts';
@@ -233,7 +233,7 @@ test('a pod that represents the control plane is an endpoint, although it has no
   assert.deepEqual(conditions(client), [['172.30.0.5', true, true, false]]);
 });
 
-test('EPS-1 EPS-2 slices follow random pod changes with at most 100 endpoints each and no needless writes', () => {
+test('EPS-1 EPS-2 slices follow random pod changes with at most 100 endpoints each and no needless writes', async () => {
   const podArb = fc.record({
     id: fc.integer({ min: 0, max: 399 }),
     ready: fc.boolean(),
@@ -249,7 +249,7 @@ test('EPS-1 EPS-2 slices follow random pod changes with at most 100 endpoints ea
   } as Service;
   const metadata = { name: 'node-1', uid: 'node-1', resourceVersion: '1', creationTimestamp: '' };
   const node: Node = { metadata, spec: {} };
-  fc.assert(
+  await fc.assert(
     fc.property(states, (history) => {
       let slices: EndpointSlice[] = [];
       const apply = (pods: Pod[]): number => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Node } from '@kubelab/api';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Cached } from '../shared/objects.ts';
 import { allocateZones, NO_HINTS, wantsTopologyHints, zoneShares } from './topology.ts';
 
@@ -63,13 +63,13 @@ test('topology hints assign spare endpoints to other zones, and are omitted if a
   assert.equal(zones(['a', 'b', undefined, 'a']), NO_HINTS.zone);
 });
 
-test('no zone gets fewer endpoints than its minimum, in random clusters', () => {
+test('no zone gets fewer endpoints than its minimum, in random clusters', async () => {
   const zone = fc.constantFrom('a', 'b', 'c', 'd');
   const cpus = fc.uniqueArray(fc.tuple(zone, fc.integer({ min: 1, max: 64 })), {
     selector: ([name]) => name,
     minLength: 2,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(zone, { maxLength: 60 }), cpus, (endpoints, nodes) => {
       const shares = zoneShares(nodes.map(([name, cpu]) => node(name, String(cpu))));
       const found = allocateZones(endpoints, shares);

@@ -12,7 +12,7 @@ import {
 } from '@kubelab/api';
 import { type FakeKubeClient, failing } from '@kubelab/client/testing';
 import { repetitions } from '@kubelab/component-base/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Harness, podSpec, startHarness } from '../testing/harness.ts';
 import { garbageCollector } from './controller.ts';
 
@@ -277,7 +277,7 @@ test('GC-1 K3 in random owner graphs, an object is deleted exactly when all its 
     { maxLength: 3 },
   );
   await fc.assert(
-    fc.asyncProperty(graph, deletions, async (shape, toDelete) => {
+    fc.property(graph, deletions, async (shape, toDelete) => {
       const objects: Record<string, OwnerReference[]> = {};
       for (const [i, owners] of shape.entries()) {
         const unique = new Map(owners.map(([to, block, luck]) => [to, { block, luck }]));

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { getCondition, Job, newControllerRef, type NewObject, Pod } from '@kubelab/api';
 import { failing, type FakeKubeClient } from '@kubelab/client/testing';
 import { repetitions } from '@kubelab/component-base/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { podSpec, startHarness, type Harness } from '../testing/harness.ts';
 import { ttlAfterFinishedController } from '../ttl-after-finished/controller.ts';
 import { jobController } from './controller.ts';
@@ -333,7 +333,7 @@ test('JOB-1 the finalizer is removed from a pod that outlives its Job', async (t
 test('JOB-1 every finished pod is counted once, despite failed writes and pod deletions', async () => {
   const step = fc.record({ fail: fc.boolean(), broken: fc.constantFrom('none', 'patch', 'update') });
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 12 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 1, maxLength: 12 }), async (steps) => {
       const harness = await start({ completions: 100, parallelism: 1, backoffLimit: 100 });
       const want = { succeeded: 0, failed: 0 };
       for (const { fail, broken } of steps) {
@@ -357,8 +357,8 @@ test('JOB-1 every finished pod is counted once, despite failed writes and pod de
   );
 });
 
-test('index ranges survive a format and parse round trip', () => {
-  fc.assert(
+test('index ranges survive a format and parse round trip', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.integer({ min: 0, max: 60 })), (indexes) => {
       const set = new Set(indexes);
       assert.deepEqual(parseIndexes(rangesText(set)), new Set([...set].sort((a, b) => a - b)));

@@ -37,7 +37,7 @@ export function parseIndexes(text: string | undefined, limit = Number.POSITIVE_I
 export function rangesText(indexes: ReadonlySet<number>): string {
   const parts: string[] = [];
   const sorted = [...indexes].sort((a, b) => a - b);
-  for (let i = 0; i < sorted.length; ) {
+  for (let i = 0; i < sorted.length;) {
     let last = i;
     while (sorted[last + 1] === (sorted[last] ?? 0) + 1) last++;
     parts.push(last === i ? `${sorted[i]}` : `${sorted[i]}${last === i + 1 ? ',' : '-'}${sorted[last]}`);

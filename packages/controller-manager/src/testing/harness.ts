@@ -149,7 +149,7 @@ export async function startHarness(
 
   const quiet = async (): Promise<void> => {
     // The work queues are driven by promises and `setImmediate`. The controllers count as idle after several rounds without a request.
-    for (let still = 0; still < QUIET_ROUNDS; ) {
+    for (let still = 0; still < QUIET_ROUNDS;) {
       const before = client.actions.length;
       await clock.advance(0);
       await settle();

@@ -17,7 +17,7 @@ export function aligned(left: readonly string[], right: readonly string[]): Row[
       table[l * width + r] =
         left[l] === right[r] ? common(l + 1, r + 1) + 1 : Math.max(common(l + 1, r), common(l, r + 1));
   const rows: Row[] = [];
-  for (let [l, r] = [0, 0]; l < left.length || r < right.length; )
+  for (let [l, r] = [0, 0]; l < left.length || r < right.length;)
     if (left[l] === right[r]) rows.push([left[l++], right[r++]]);
     else if (r === right.length || (l < left.length && common(l + 1, r) > common(l, r + 1)))
       rows.push([left[l++], undefined]);

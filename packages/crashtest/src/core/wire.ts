@@ -123,7 +123,7 @@ export function preconditionOf({ method }: ApiRequest, body: Buffer): string | u
 /** Splits off the complete events of a watch: lines of JSON, or length-prefixed protobuf messages. */
 export function splitFrames(bytes: Buffer, isProtobuf: boolean): { frames: Buffer[]; rest: Buffer } {
   const frames: Buffer[] = [];
-  for (let rest = bytes; ; ) {
+  for (let rest = bytes; ;) {
     const length = isProtobuf ? 4 + (rest.length < 4 ? 0 : rest.readUInt32BE(0)) : rest.indexOf('\n') + 1;
     if (length === 0 || length > rest.length) return { frames, rest };
     frames.push(rest.subarray(0, length));

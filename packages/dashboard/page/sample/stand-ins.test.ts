@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse } from 'yaml';
 import ipaddr from './ipaddr.ts';
 import { stringify } from './yaml.ts';
 
 fc.configureGlobal({ seed: 1 });
 
-test("the sample recording's YAML reads back as the same value", () => {
+test("the sample recording's YAML reads back as the same value", async () => {
   const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
   const words = fc.array(fc.constantFrom('no', 'a: b', 'web:1', '1e3', 'a #b', '', 'two\nlines', 'Null'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), words, (value, list) => {
       const object = asJson({ value, nested: [{ list }, list] });
       assert.deepEqual(parse(stringify(object)), object);

@@ -22,7 +22,7 @@ export function changedRanges(before: string, after: string): ChangedRange[] {
     return [old.length, next.length];
   };
 
-  for (let [i, j, from] = [0, 0, 0]; i < old.length || j < next.length; ) {
+  for (let [i, j, from] = [0, 0, 0]; i < old.length || j < next.length;) {
     const [oldEnd, nextEnd] = nextMatch(i, j);
     const to = from + old.slice(i, oldEnd).join('').length;
     if (oldEnd > i || nextEnd > j) ranges.push({ from, to, insert: next.slice(j, nextEnd).join('') });

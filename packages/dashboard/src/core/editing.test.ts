@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { changedRanges } from './changed-ranges.ts';
 import { fieldChanges } from './field-changes.ts';
 import { fieldsAt } from './field-schema.ts';
@@ -145,9 +145,9 @@ test('a new order of named items is a change, and a new resourceVersion is not',
   ]);
 });
 
-test('the changed ranges turn one text into the other, and leave equal lines alone', () => {
+test('the changed ranges turn one text into the other, and leave equal lines alone', async () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '\n'), maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (before, after) => {
       const result = changedRanges(before, after).reduceRight(
         (whole, { from, to, insert }) => whole.slice(0, from) + insert + whole.slice(to),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { must } from '@kubelab/component-base';
 import { repetitions } from '@kubelab/component-base/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MemoryDisk } from '../testing/memory-disk.ts';
 import { decodeMeta, fnv64a, PAGE_BYTES, readPageHeader } from './format.ts';
 import { DatabaseDamagedError, DatabaseReader } from './reader.ts';
@@ -64,7 +64,7 @@ describe('bbolt files', () => {
       maxLength: 300,
     });
     await fc.assert(
-      fc.asyncProperty(fc.dictionary(name, entries, { maxKeys: 12 }), async (buckets) => {
+      fc.property(fc.dictionary(name, entries, { maxKeys: 12 }), async (buckets) => {
         const sorted = Object.fromEntries(
           Object.entries(buckets).map(([bucket, found]) => [
             bucket,
@@ -181,7 +181,7 @@ describe('bbolt files', () => {
   test('BOLT-1 a file with any one corrupted byte is either readable or reported as damaged', async () => {
     const file = bytesOf({ key: numbered(120, 60), meta: [['a', 'b']] });
     await fc.assert(
-      fc.asyncProperty(fc.nat(file.length - 1), fc.integer({ min: 1, max: 255 }), async (at, flip) => {
+      fc.property(fc.nat(file.length - 1), fc.integer({ min: 1, max: 255 }), async (at, flip) => {
         const copy = Buffer.from(file);
         copy[at] = (copy[at] ?? 0) ^ flip;
         try {

@@ -93,7 +93,7 @@ export function* piecesOf(plan: Plan, pieceBytes: number): Generator<Buffer> {
     const isWhole = used + bytes <= piece.length;
     const node = isWhole ? piece.subarray(used, used + bytes) : Buffer.alloc(bytes);
     write(node);
-    for (let done = 0; done < bytes; ) {
+    for (let done = 0; done < bytes;) {
       const taken = Math.min(bytes - done, piece.length - used);
       if (!isWhole) node.copy(piece, used, done, done + taken);
       done += taken;

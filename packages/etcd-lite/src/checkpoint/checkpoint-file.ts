@@ -140,7 +140,7 @@ export async function* readCheckpoint(
     let checksum = 0;
     let isEnded = false;
     let header = asBuffer(await file.read(0, FRAME_HEADER_BYTES));
-    for (let offset = 0; offset < size; ) {
+    for (let offset = 0; offset < size;) {
       if (isEnded) throw new CheckpointDamagedError(path, offset, 'unexpected data after the end record');
       const length = header.length === FRAME_HEADER_BYTES ? frameLength(header.readUInt32LE(4)) : 0;
       if (length === 0 || offset + length > size)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { must } from '@kubelab/component-base';
 import { repetitions } from '@kubelab/component-base/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DatabaseDamagedError, DatabaseReader } from '../bbolt/reader.ts';
 import { type BucketSource, bucketOf, piecesOf, planDatabase } from '../bbolt/writer.ts';
 import { AuthStore } from '../core/auth/auth-store.ts';
@@ -127,7 +127,7 @@ describe("etcd's database", () => {
       kind: fc.constantFrom('put', 'put', 'put', 'delete', 'compact'),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
         const state = newState();
         const { store } = state;
         for (const { kind, key, value } of steps) {
@@ -266,7 +266,7 @@ describe("etcd's database", () => {
     const file = Buffer.concat([...pieces]);
     const written = [...file.keys()].filter((at) => file[at] !== 0);
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(...written), fc.integer({ min: 1, max: 255 }), async (at, flip) => {
+      fc.property(fc.constantFrom(...written), fc.integer({ min: 1, max: 255 }), async (at, flip) => {
         const copy = Buffer.from(file);
         copy[at] = (copy[at] ?? 0) ^ flip;
         try {

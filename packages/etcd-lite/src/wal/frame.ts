@@ -156,7 +156,7 @@ function hasChangedLength(file: Buffer, offset: number): boolean {
 }
 
 function hasZeroSector(file: Buffer, from: number, to: number): boolean {
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const sectorEnd = Math.min(to, (Math.floor(at / SECTOR_BYTES) + 1) * SECTOR_BYTES);
     // Ignore ranges shorter than `ALIGNMENT`, because they may consist only of trailing padding, which is always zero.
     if (sectorEnd - at >= ALIGNMENT && isZero(file, at, sectorEnd)) return true;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { walRecordCodec } from '../wire.ts';
 import { encodeFrame, FRAME_HEADER_BYTES, frameAt } from './frame.ts';
 import { RecordBuffer } from './record-buffer.ts';
@@ -20,9 +20,9 @@ const record = fc.record({
   entries: fc.array(entry, { maxLength: 20 }),
 });
 
-test('encodes a record exactly as the protobuf codec does', () => {
+test('encodes a record exactly as the protobuf codec does', async () => {
   const buffer = new RecordBuffer();
-  fc.assert(
+  await fc.assert(
     fc.property(record, fc.nat(), (given, previous) => {
       const { bytes, checksum } = buffer.frame(given, previous);
       const found = frameAt(Buffer.from(bytes), 0, previous);

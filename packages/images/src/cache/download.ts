@@ -215,7 +215,7 @@ async function downloadFile(
   request: (offset: number) => Promise<IncomingMessage>,
 ): Promise<void> {
   const sizeNow = async () => (await stat(path).catch(ifMissing))?.size ?? 0;
-  for (let offset = await sizeNow(); offset < bytesMax; ) {
+  for (let offset = await sizeNow(); offset < bytesMax;) {
     try {
       const response = await request(offset).catch((error: unknown) => {
         if (error instanceof RegistryError && error.status === 416) return request(0);

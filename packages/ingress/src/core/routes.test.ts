@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import type { EndpointSlice, Ingress, IngressClass, Service } from '@kubelab/api';
 import { classesServing, conflictsAmong, isOurs, noticesOf } from '@kubelab/api/ingress';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CONTROLLER, compileRoutes } from './compile.ts';
 import { chooseRoute, chooseUpstream, type RequestFacts, rewritePath } from './match.ts';
 import { targetsOf } from './services.ts';
@@ -95,11 +95,11 @@ suite('routes', () => {
     test(`${title}: ${host}${path}`, () => assert.equal(ask([wild, shop], host, path), want));
   }
 
-  test('ROUTE-1 if two Ingresses have the same path, the older one wins regardless of input order', () => {
+  test('ROUTE-1 if two Ingresses have the same path, the older one wins regardless of input order', async () => {
     const list = ['c', 'a', 'b'].map((name, i) =>
       ingress(name, 'x', [['/', 'Prefix', name]], { created: `2026-01-0${i + 1}T00:00:00Z` }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray(list, { minLength: 3 }), (order) =>
         assert.equal(ask(order, 'x', '/'), 'default/c:80'),
       ),

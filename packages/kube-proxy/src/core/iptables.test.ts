@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   compileIptables,
   type IptablesRules,
@@ -78,8 +78,8 @@ suite('iptables', () => {
       ),
     );
 
-  test('restoreScript transforms any rule set into any other, and is empty if the two are equal', () => {
-    fc.assert(
+  test('restoreScript transforms any rule set into any other, and is empty if the two are equal', async () => {
+    await fc.assert(
       fc.property(state, state, (before, after) => {
         const empty = { nat: new Map(), filter: new Map() };
         const first = restore(empty, restoreScript(undefined, before));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import type { EndpointSlice, Service } from '@kubelab/api';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { balancerAddresses } from './announce.ts';
 import { compileRules, type ProxySettings } from './nftables.ts';
 import { changeScript } from './port-changes.ts';
@@ -123,9 +123,9 @@ suite('Service ports and their targets', () => {
     assert.deepEqual(addresses(servicePorts([service('web')], [slice('web', ends)], 'n1')), ['10.244.0.2']);
   });
 
-  test('PROXY-2 the order of Services, slices and endpoints does not matter', () => {
+  test('PROXY-2 the order of Services, slices and endpoints does not matter', async () => {
     const ends = fc.uniqueArray(fc.integer({ min: 1, max: 250 }), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(ends, fc.integer(), (bytes, seed) => {
         const list = bytes.map((byte) => ({ address: `10.244.0.${byte}`, ready: true }));
         const shuffled = list.toSorted(
@@ -275,12 +275,14 @@ suite('rule sets', () => {
     );
   const stateArbitrary = portsArbitrary.map((ports) => compileRules(ports, settings));
 
-  test('RULES-1 diffScript returns an empty script for identical states', () => {
-    fc.assert(fc.property(stateArbitrary, (state) => assert.equal(diffScript('ip t', state, state), '')));
+  test('RULES-1 diffScript returns an empty script for identical states', async () => {
+    await fc.assert(
+      fc.property(stateArbitrary, (state) => assert.equal(diffScript('ip t', state, state), '')),
+    );
   });
 
-  test('RULES-2 diffScript turns any rule set into any other without referring to a missing chain, set or map', () => {
-    fc.assert(
+  test('RULES-2 diffScript turns any rule set into any other without referring to a missing chain, set or map', async () => {
+    await fc.assert(
       fc.property(fc.array(stateArbitrary, { minLength: 2, maxLength: 4 }), (states) => {
         let kernel: RuleSet = EMPTY;
         let last: RuleSet = EMPTY;
@@ -296,10 +298,10 @@ suite('rule sets', () => {
     );
   });
 
-  test('RULES-3 the incremental script for changed ports reaches the same state as a full sync', () => {
+  test('RULES-3 the incremental script for changed ports reaches the same state as a full sync', async () => {
     // A port that does not change between steps keeps its object identity. Some ports share endpoints, and some share an external address.
     const steps = fc.array(fc.tuple(portsArbitrary, fc.nat(4), fc.boolean()), { minLength: 2, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (list) => {
         let ports: readonly ServicePort[] = [];
         let kernel: RuleSet = compileRules(ports, settings);

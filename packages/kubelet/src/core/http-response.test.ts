@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OUTPUT_BYTES_MAX, parseBody, parseHead } from './http-response.ts';
 
 fc.configureGlobal({ seed: 1 });
@@ -10,7 +10,7 @@ function parse(text: string, isClosed = false): string | undefined {
   return head && parseBody(head, isClosed);
 }
 
-test('a response that is cut anywhere is either incomplete or has its whole body', () => {
+test('a response that is cut anywhere is either incomplete or has its whole body', async () => {
   const chunks = fc.array(fc.string({ minLength: 1, unit: 'binary-ascii' }));
   const property = fc.property(chunks, fc.boolean(), fc.nat(), (parts, isChunked, cut) => {
     const body = parts.join('');
@@ -22,10 +22,10 @@ test('a response that is cut anywhere is either incomplete or has its whole body
     assert.equal(parse(text), body);
     assert.equal(parse(text.slice(0, cut % text.length)) ?? body, body);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
-test('any input gives a limited body or one of the known errors', () => {
+test('any input gives a limited body or one of the known errors', async () => {
   const words = [
     'HTTP/1.1 100\n\n',
     'Transfer-Encoding: chunked\n\n',
@@ -44,5 +44,5 @@ test('any input gives a limited body or one of the known errors', () => {
       return /^Error: (net\/http: [ -~]*|invalid byte in chunk length)$/.test(String(error));
     }
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });

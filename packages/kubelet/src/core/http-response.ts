@@ -52,7 +52,7 @@ export function parseBody({ length, rest }: ResponseHead, isClosed: boolean): st
     return rest.length >= wanted || (isClosed && length === Infinity) ? rest.slice(0, wanted) : undefined;
   }
   let body = '';
-  for (let at = 0; body.length < OUTPUT_BYTES_MAX; ) {
+  for (let at = 0; body.length < OUTPUT_BYTES_MAX;) {
     const start = rest.indexOf('\n', at) + 1;
     if (start === 0) return undefined;
     const size = Number.parseInt(rest.slice(at, start), 16);

@@ -99,11 +99,11 @@ const NEWLINE = 0x0a;
  */
 export function criLines(lines: Buffer, stream: string, after?: string): Buffer {
   const parts: Buffer[] = [];
-  for (let start = 0; start < lines.length; ) {
+  for (let start = 0; start < lines.length;) {
     const newline = lines.indexOf(NEWLINE, start);
     const end = newline < 0 ? lines.length : newline;
     let time = '';
-    for (let from = start; from < end; ) {
+    for (let from = start; from < end;) {
       // A long line is split into several pieces. Docker puts a timestamp on every piece, but CRI puts one only on the first.
       const stamp =
         TIME.exec(lines.toString('latin1', from, Math.min(end, from + TIME_CHARS_MAX)))?.[0] ?? '';

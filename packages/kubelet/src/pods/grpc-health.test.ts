@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { createServer } from 'node:http2';
+import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { probeGrpc, frame } from './grpc-health.ts';
 
 test('a gRPC probe checks the health of the named service', async (context) => {
   const server = createServer();
-  server.on('stream', (stream) => {
+  server.on('stream', (stream: ServerHttp2Stream) => {
     const pieces: Buffer[] = [];
     stream.on('data', (chunk: Buffer) => pieces.push(chunk));
     stream.on('end', () => {

@@ -74,7 +74,7 @@ async function getOnce(request: HttpRequest, signal: AbortSignal): Promise<HttpR
   const chunks: AsyncIterator<string> = socket[Symbol.asyncIterator]();
   let head: ResponseHead | undefined;
   try {
-    for (let received = ''; received.length <= HEADER_BYTES_MAX; ) {
+    for (let received = ''; received.length <= HEADER_BYTES_MAX;) {
       const { done = false, value = '' } = await chunks.next();
       received += value;
       if (received === '') throw new Error('EOF');

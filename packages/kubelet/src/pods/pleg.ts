@@ -79,7 +79,7 @@ async function relistUntil(options: PlegOptions, ended: Promise<void>, signal: A
   const stop = new AbortController();
   const relist = async () => {
     const { clock, metrics } = options;
-    for (let lastMs = clock.monotonic(); ; ) {
+    for (let lastMs = clock.monotonic(); ;) {
       await clock.sleep(options.relistMs, AbortSignal.any([stop.signal, signal]));
       const startMs = clock.monotonic();
       metrics.observe(INTERVAL, {}, (startMs - lastMs) / 1000);

@@ -49,7 +49,7 @@ export function stopContainers(
     );
     const turn = Promise.all(earlier.flatMap(({ id }) => gone.get(id)?.promise ?? [])).then(() => true);
     // If the pod is deleted again with a shorter grace period, the wait is interrupted and the loop continues with the new deadline.
-    for (let isTurn = false; !isTurn && clock.monotonic() < untilMs; ) {
+    for (let isTurn = false; !isTurn && clock.monotonic() < untilMs;) {
       const waited = new AbortController();
       const signal = AbortSignal.any([waited.signal, hurried.signal]);
       const expiry = clock

@@ -40,7 +40,7 @@ export class ImageStore {
 
   /** Opens the image's archive. It stays readable even if a load replaces the image in the meantime. */
   async open(name: string): Promise<Readable> {
-    for (let missing: string | undefined; ; ) {
+    for (let missing: string | undefined; ;) {
       const image = await this.find(name);
       if (image === undefined || image.file === missing)
         throw new Error(`the archive of ${name} is missing from ${this.#folder}: load the image again`);

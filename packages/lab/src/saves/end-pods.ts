@@ -21,7 +21,7 @@ export async function endPods(
   nodes: ReadonlySet<string>,
 ): Promise<void> {
   let untilMs = performance.now() + SILENCE_MS;
-  for (let left = keys; left.length > 0; ) {
+  for (let left = keys; left.length > 0;) {
     if (performance.now() > untilMs) return store.write(left.map((key) => ({ key })));
     await store.write(
       left.flatMap((key): Change[] => {

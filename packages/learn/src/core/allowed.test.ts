@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { allowedCommand } from './allowed.ts';
 
 fc.configureGlobal({ seed: 28 });
@@ -34,7 +34,7 @@ test("LEARN-2 a command is rejected if it reaches outside the lab, or stops the 
   for (const [line, refusal] of cases) assert.throws(() => allowed(line), refusal, line);
 });
 
-test('LEARN-2 no order of arguments can remove or override --name', () => {
+test('LEARN-2 no order of arguments can remove or override --name', async () => {
   const word = fc.constantFrom(
     '--name',
     '--name=lab',
@@ -48,7 +48,7 @@ test('LEARN-2 no order of arguments can remove or override --name', () => {
     'node01',
     '--all=--name',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word, { maxLength: 5 }), (words) => {
       let command: string[];
       try {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TEXT_TAGS, textOf } from '@kubelab/ui-common/lesson';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { elementsOf, mapElements, parseMarkdown } from './markdown.ts';
 import { needsOf } from './needs.ts';
 import { commandsIn, helpIn } from './step-text.ts';
@@ -44,7 +44,7 @@ test('LEARN-1 scripts, styles, event handlers and comments are stripped, but <po
   assert.deepEqual(parseMarkdown(text), [{ tag: 'p', children: ['e ', '<pod-name>'] }]);
 });
 
-test('LEARN-1 any mix of Markdown and HTML is rendered safely, both as HTML elements and as terminal text', () => {
+test('LEARN-1 any mix of Markdown and HTML is rendered safely, both as HTML elements and as terminal text', async () => {
   const pieces = [
     '<details>',
     '</details>',
@@ -74,7 +74,7 @@ test('LEARN-1 any mix of Markdown and HTML is rendered safely, both as HTML elem
     '*',
     'word ',
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...pieces, ...more), { maxLength: 25 }), (parts) => {
       const tree = parseMarkdown(parts.join(''));
       mapElements(tree, (element) =>

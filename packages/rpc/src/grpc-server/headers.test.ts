@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isGrpc, percentEncoded, timeoutMsOf, trailersOf } from './headers.ts';
 
 fc.configureGlobal({ seed: 1 });
@@ -14,10 +14,10 @@ test('grpc-timeout must be at most eight digits followed by a unit', () => {
     assert.throws(() => timeoutMsOf(wrong), /malformed grpc-timeout/);
 });
 
-test('a status message is encoded as ASCII', () => {
+test('a status message is encoded as ASCII', async () => {
   assert.equal(percentEncoded('plain text, even {this}'), 'plain text, even {this}');
   assert.equal(percentEncoded('50% ä\n'), '50%25%20%C3%A4%0A');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme', maxLength: 200 }), (text) => {
       const encoded = percentEncoded(text);
       assert.match(encoded, /^(?! )[\x20-\x7e]*(?<! )$/);

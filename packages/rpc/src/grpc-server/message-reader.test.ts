@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isRpcError } from '../status.ts';
 import { frameOf, MessageReader } from './message-reader.ts';
 
@@ -22,8 +22,8 @@ function compressed(text: string): Buffer {
   return frame;
 }
 
-test('messages are complete and in order, however the body is split', () => {
-  fc.assert(
+test('messages are complete and in order, however the body is split', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.string({ unit: 'binary-ascii', maxLength: 50 }), { maxLength: 20 }),
       fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 }),

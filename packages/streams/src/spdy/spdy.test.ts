@@ -140,7 +140,7 @@ test('frames are parsed the same way however the bytes are split', () => {
   const read = (cuts: () => number) => {
     const reader = new FrameReader();
     const frames: Frame[] = [];
-    for (let at = 0; at < whole.length; ) {
+    for (let at = 0; at < whole.length;) {
       const length = cuts();
       frames.push(...reader.push(whole.subarray(at, at + length)));
       at += length;

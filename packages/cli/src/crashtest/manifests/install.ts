@@ -227,7 +227,7 @@ export class Installation {
   }
 
   async #until<T>(why: () => string, read: () => Promise<T | undefined>): Promise<T> {
-    for (const untilMs = realClock.monotonic() + WAIT_MS; realClock.monotonic() < untilMs; ) {
+    for (const untilMs = realClock.monotonic() + WAIT_MS; realClock.monotonic() < untilMs;) {
       const found = await read();
       if (found !== undefined) return found;
       await realClock.sleep(POLL_MS, this.#options.signal);

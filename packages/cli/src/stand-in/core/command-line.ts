@@ -98,7 +98,7 @@ export function findCommand(tool: Tool, argv: readonly string[]): { path: string
 
   const rest = [...argv];
   let path = '';
-  for (let at = 0; at < rest.length && rest[at] !== '--'; ) {
+  for (let at = 0; at < rest.length && rest[at] !== '--';) {
     const word = rest[at] ?? '';
     if (word.startsWith('-')) {
       at += /^(--[^=]+|-.)$/.test(word) && !withoutValue.includes(word) ? 2 : 1;

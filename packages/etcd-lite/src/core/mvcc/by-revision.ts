@@ -52,7 +52,7 @@ function byRevision(a: KeyVersion, b: KeyVersion): number {
 
 function* merge(a: readonly KeyVersion[], b: readonly KeyVersion[]): Generator<undefined, KeyVersion[]> {
   const merged: KeyVersion[] = [];
-  for (let i = 0, j = 0; ; ) {
+  for (let i = 0, j = 0; ;) {
     const left = a[i];
     const right = b[j];
     if (left !== undefined && (right === undefined || byRevision(left, right) < 0)) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CountedTree } from './counted-tree.ts';
 
 fc.configureGlobal({ seed: 1 });
@@ -56,8 +56,8 @@ function found(tree: CountedTree<Entry>, start: string, end: string): Entry[] {
 }
 
 describe('the counted tree', () => {
-  test('TREE-1 TREE-2 lookups and counts match a sorted list after any inserts and deletions', () => {
-    fc.assert(
+  test('TREE-1 TREE-2 lookups and counts match a sorted list after any inserts and deletions', async () => {
+    await fc.assert(
       fc.property(fc.array(action, { minLength: 1, maxLength: 200 }), keys, keys, (actions, start, end) => {
         const tree = new CountedTree<Entry>(({ isCounted }) => isCounted);
         const model = new Model();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { loadProto } from '@kubelab/rpc';
 import type { KeyValue } from '@kubelab/rpc/etcd';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KeyHistory, KeyVersion } from './key-version.ts';
 import { keyText } from './keys.ts';
 import { Slab, Slabs } from './slabs.ts';
@@ -23,9 +23,9 @@ const keyValue = fc.record({
   lease: fc.oneof(count, fc.bigInt(2n ** 53n, 2n ** 63n - 1n), fc.integer({ max: -1 })),
 });
 
-test('a KeyVersion is stored as a protobuf KeyValue and decodes to the same fields', () => {
+test('a KeyVersion is stored as a protobuf KeyValue and decodes to the same fields', async () => {
   const slabs = new Slabs();
-  fc.assert(
+  await fc.assert(
     fc.property(keyValue, (generated) => {
       const given = { ...generated };
       const history = new KeyHistory(keyText(given.key));

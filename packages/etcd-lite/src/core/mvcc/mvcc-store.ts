@@ -203,7 +203,7 @@ export class MvccStore {
   *walk(sliceKeys: number): Generator<readonly KeyHistory[]> {
     this.#walkers++;
     try {
-      for (let from: KeyText = ''; ; ) {
+      for (let from: KeyText = ''; ;) {
         const slice: KeyHistory[] = [];
         this.#index.forRange(from, BEYOND_ALL_KEYS, (history) => {
           slice.push(history);

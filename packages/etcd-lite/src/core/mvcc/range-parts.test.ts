@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { must } from '@kubelab/component-base';
 import type { Init } from '@kubelab/rpc';
 import { type RangeRequest, type RangeResponse, SortOrder, SortTarget } from '@kubelab/rpc/etcd';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MvccStore } from './mvcc-store.ts';
 import { executeRange } from './range.ts';
 import { checkRangeStream, rangeParts } from './range-parts.ts';
@@ -72,7 +72,7 @@ function whole({ header, more = false, count, kvs = [] }: Init<RangeResponse>): 
 }
 
 describe('a streamed range', () => {
-  test('a streamed range returns the same data as a Range request, for any keys, limit and revision', () => {
+  test('a streamed range returns the same data as a Range request, for any keys, limit and revision', async () => {
     const store = filled();
     const key = fc.constantFrom('k', 'k00', 'k00150', 'k02999', 'k9', 'a', 'k00007');
     const given = fc.record({
@@ -83,7 +83,7 @@ describe('a streamed range', () => {
       keysOnly: fc.boolean(),
       countOnly: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(given, (fields) => {
         const asked = request(fields);
         assert.deepEqual(merged(rangeParts(store, asked)), whole(executeRange(store, asked)));

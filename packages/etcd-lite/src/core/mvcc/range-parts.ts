@@ -31,7 +31,7 @@ export function* rangeParts(store: MvccStore, request: RangeRequest): Generator<
   const left = (): number => (limit > 0 ? limit - taken : Number.POSITIVE_INFINITY);
   let taken = 0;
   let count = 0;
-  for (let start = first; ; ) {
+  for (let start = first; ;) {
     const { kvs: found, next } = store.page({ start, end }, revision, PART);
     const kvs = countOnly ? [] : found.slice(0, left());
     taken += kvs.length;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { rootCertificates } from 'node:tls';
 import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Cleaner, LEFT_OUT } from './clean.ts';
 
 fc.configureGlobal({ seed: 1 });
@@ -257,8 +257,8 @@ suite('cleaning', () => {
     assert.deepEqual(new Cleaner([]).clean(secret({ a: 'eA==' })), secret({ a: LEFT_OUT }));
   });
 
-  test('redaction does not throw or hang on arbitrary JSON or on long texts that resemble secrets', () => {
-    fc.assert(
+  test('redaction does not throw or hang on arbitrary JSON or on long texts that resemble secrets', async () => {
+    await fc.assert(
       fc.property(
         fc.jsonValue(),
         (value) => void new Cleaner([{ value }]).clean([value, JSON.stringify(value)]),

@@ -26,7 +26,7 @@ export function packRecording(
 ): { html: string; recording: Recording } {
   const room = bytesMax - Buffer.byteLength(template);
   const at = template.lastIndexOf(DATA_START) + DATA_START.length;
-  for (let recording = whole; ; ) {
+  for (let recording = whole; ;) {
     const text = encodeRecording(recording);
     const data = gzipSync(text).toString('base64');
     const isTooLong = text.length > UNPACKED_CHARACTERS_MAX;

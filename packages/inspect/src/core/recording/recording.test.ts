@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { suite, test } from 'node:test';
 import { IMAGE_PULLS_ANNOTATION } from '@kubelab/api/image-pulls';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DATA_START, packRecording, unpackRecording } from './file.ts';
 import { parseApiPath } from '../api-path.ts';
 import { answerFrom } from './answer.ts';
@@ -76,17 +76,17 @@ const { value: values } = fc.letrec((tie) => ({
 const anyJson = values.map((value) => JSON.parse(JSON.stringify(value)) as unknown);
 
 suite('a recording', () => {
-  test('applying deltaOf(before, after) to "before" gives "after", even after a JSON round trip', () => {
+  test('applying deltaOf(before, after) to "before" gives "after", even after a JSON round trip', async () => {
     const holds = (before: unknown, after: unknown) => {
       const [delta] = JSON.parse(JSON.stringify([deltaOf([before], [after]) ?? {}]));
       assert.deepEqual(withDelta([before], delta), [after]);
     };
-    fc.assert(fc.property(anyJson, anyJson, holds), { numRuns: 2000 });
+    await fc.assert(fc.property(anyJson, anyJson, holds), { numRuns: 2000 });
   });
 
-  test('REC-2 a list at any retained revision returns the objects as of that revision, even after old history is dropped', () => {
+  test('REC-2 a list at any retained revision returns the objects as of that revision, even after old history is dropped', async () => {
     const write = fc.tuple(fc.constantFrom('x', 'y', 'z'), fc.option(anyJson, { nil: undefined, freq: 3 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(write, { maxLength: 20 }), fc.constantFrom(1, 0.5, 0), (writes, share) => {
         const whole = recordingOf(writes);
         const recording = decodeRecording(

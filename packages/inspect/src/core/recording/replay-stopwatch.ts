@@ -47,7 +47,7 @@ export function stopwatchAfter(replay: Replay, { atMs, operation, members: [memb
     (later) => later.atMs > atMs && (later.operation === 'reset' || later.members.includes(member)),
   );
   const endMs = Math.min(replay.endMs, atMs + GIVE_UP_MS, next?.atMs ?? Infinity);
-  for (let nowMs = atMs; nowMs < endMs && !watch.isOver; ) {
+  for (let nowMs = atMs; nowMs < endMs && !watch.isOver;) {
     nowMs = Math.min(nowMs + STEP_MS, endMs);
     const advanced = advance(watch, clusterAt(nowMs), nowMs);
     if (advanced !== watch) states.push({ fromMs: nowMs, watch: advanced });

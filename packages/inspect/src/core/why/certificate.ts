@@ -40,7 +40,7 @@ export function readCertificate(encoded: string): CertificateFacts | undefined {
 function valuesIn(parent: Pick<Value, 'content'> | undefined): Value[] {
   const bytes = parent?.content ?? '';
   const values: Value[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const tag = bytes.charCodeAt(at++);
     const first = bytes.charCodeAt(at++);
     // From 0x80 on, the first byte gives the number of bytes that hold the length.

@@ -175,7 +175,7 @@ export async function finishCopy(
   canLink: (entry: TarEntry) => boolean,
 ): Promise<void> {
   // An archive has each file's content once, so every pass makes one copy of it.
-  for (let left = expected.filter((file) => !canLink(file)); left.length > 0; ) {
+  for (let left = expected.filter((file) => !canLink(file)); left.length > 0;) {
     const names = new Map(left.map(({ key, linkedKey }) => [linkedKey, key]));
     await copyEntries(from, to, ({ key }) => names.get(key) ?? false);
     left = left.filter(({ key, linkedKey }) => names.get(linkedKey) !== key);

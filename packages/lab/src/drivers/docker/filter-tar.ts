@@ -128,7 +128,7 @@ function withPaxFields(header: Buffer, fields: ReadonlyMap<string, string>): Buf
 /** Parses records of the form "<length> <key>=<value>\n". */
 function paxFields(body: Buffer): Map<string, string> {
   const fields = new Map<string, string>();
-  for (let rest = body; rest.length > 0; ) {
+  for (let rest = body; rest.length > 0;) {
     const length = Number.parseInt(rest.toString('latin1', 0, 20), 10);
     const [, key, value] = /^\d+ ([^=]+)=(.*)\n$/s.exec(rest.toString('latin1', 0, length)) ?? [];
     if (key === undefined || value === undefined) throw new Error('the archive has an invalid PAX header');
@@ -147,7 +147,7 @@ class ByteReader {
   }
 
   async *parts(bytes: number): AsyncGenerator<Buffer> {
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       if (this.#unread.length === 0) {
         const { value } = await this.#source.next();
         if (value === undefined) throw new Error('the archive is incomplete');

@@ -13,7 +13,7 @@ import { docker, NO_SUCH_OBJECT, tryDocker } from './engine.ts';
 const ROOT = resolve(import.meta.dirname, '../../../../..');
 const REPOSITORY = 'kubelab';
 /** The base image of the members' image. Both Dockerfiles also reference it. */
-export const PUBLIC_BASE = 'node:24-trixie-slim';
+export const PUBLIC_BASE = 'node:26-trixie-slim';
 /** Only a source checkout has a lock file. An installed package has bundles instead. */
 const IS_CHECKOUT = existsSync(join(ROOT, 'package-lock.json'));
 /** The sources of the image. Any change to them results in a new tag. */

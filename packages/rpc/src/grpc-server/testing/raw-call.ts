@@ -77,7 +77,7 @@ export async function rawCall(session: ClientHttp2Session, request: RawRequest):
 /** Splits a response body into its gRPC messages. */
 export function messagesIn(body: Buffer): Buffer[] {
   const messages: Buffer[] = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const end = at + 5 + body.readUInt32BE(at + 1);
     messages.push(body.subarray(at + 5, end));
     at = end;

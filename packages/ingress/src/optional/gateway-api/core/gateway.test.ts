@@ -3,7 +3,7 @@ import { suite, test } from 'node:test';
 import type { ConfigMap, EndpointSlice, Secret, Service } from '@kubelab/api';
 import { GATEWAY_CONTROLLER, intersect } from '@kubelab/api/gateway-rules';
 import { createAuthority } from '@kubelab/pki';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   changeHeaders,
   changePath,
@@ -132,9 +132,9 @@ suite('Gateway routes', () => {
     assert.equal(ask(plan, facts('else.org', '/'), 8080), undefined);
   });
 
-  test('GATEWAY-1 the same route wins among equal matches, whatever the order in which the routes are listed', () => {
+  test('GATEWAY-1 the same route wins among equal matches, whatever the order in which the routes are listed', async () => {
     const routes = ['a', 'b', 'c', 'd'].map((name) => route(name, [to(name)]));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray(routes, { minLength: 4 }), (shuffled) => {
         assert.equal(ask(compileGateways(sources({ routes: shuffled })), facts('x', '/')), 'a');
       }),

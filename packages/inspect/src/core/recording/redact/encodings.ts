@@ -108,7 +108,7 @@ export function* runsIn(
   bytes: string,
   { pattern, continuation }: Encoding,
 ): Generator<readonly [run: string, span: Span]> {
-  for (let end = 0; ; ) {
+  for (let end = 0; ;) {
     pattern.lastIndex = end;
     const match = pattern.exec(bytes);
     if (match === null) return;
