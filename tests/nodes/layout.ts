@@ -160,7 +160,7 @@ export function testLayout(driver: string, runtime: keyof typeof RUNTIMES): void
 
   test("the node's processes have the names of their programs", async () => {
     const names = (await onNode('cat /proc/[0-9]*/comm || true')).split('\n');
-    assert.ok(names.includes('kubelet') && !names.includes('MainThread'), names.join());
+    assert.ok(names.includes('kubelet') && !names.includes('node-MainThread'), names.join());
   });
 
   test("HOSTPATH-1 a pod can mount its node's runtime, and no path leads to the host's engine", async () => {

@@ -236,7 +236,7 @@ async function startNode(settings: EngineSettings = {}) {
   await writeFile(join(data, 'node.json'), JSON.stringify(settings));
 
   const env = { ...engineEnvironment(settings, {}, []), SSL_CERT_DIR: join(data, 'certs') };
-  const nodeFlags = { 'data-dir': data } as never;
+  const nodeFlags = { 'data-dir': data } as unknown as Parameters<typeof dockerdCommand>[0];
   await writeDaemonConfig(settings);
   const support = { cgroups: { missing: [] } as never, snapshotter: 'native' } as const;
   await writeFile(
@@ -260,7 +260,7 @@ async function startNode(settings: EngineSettings = {}) {
     'pod-logs-dir': data,
     'container-log-max-size': '10Mi',
     'container-log-max-files': 5,
-  } as never;
+  } as unknown as Parameters<typeof createRuntime>[0]['flags'];
   const runtime = await createRuntime({
     flags,
     nodeName: 'node',
@@ -315,9 +315,9 @@ async function startNode(settings: EngineSettings = {}) {
 
     async function pull(image: string) {
       const [uid, startMs] = [crypto.randomUUID(), performance.now()];
-      const pod = { metadata: { uid }, spec: { containers: [] } } as never;
+      const pod = { metadata: { uid }, spec: { containers: [] } };
       const error = await manager
-        .ensure(pod, { name: 'c', image, imagePullPolicy: 'Always' })
+        .ensure(pod as never, { name: 'c', image, imagePullPolicy: 'Always' })
         .then(() => undefined, errorMessage);
       const said = (reason: RegExp) =>
         events

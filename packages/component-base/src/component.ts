@@ -97,7 +97,7 @@ function exitWithLine(name: string, error: unknown, code: number): never {
   process.exit(code);
 }
 
-/** Sets the name that `ps -C`, `pgrep` and `ss` use, which is otherwise "MainThread". `process.title` would erase the flags. */
+/** Sets the name that `ps -C`, `pgrep` and `ss` use, which is otherwise "node-MainThread". `process.title` would erase the flags. */
 function nameProcess(name: string): void {
   // The component works without its name.
   attempt(() => writeFileSync('/proc/self/comm', name));

@@ -22,8 +22,8 @@ const skip = process.platform !== 'linux' && 'needs Linux';
 
 test("quietWorkers sets nice 19 on V8's worker threads, and leaves other threads unchanged", { skip }, () => {
   const threads = prioritiesAfter('quietWorkers');
-  assert.ok(threads.some(([name]) => name === 'V8Worker'));
-  for (const [name, priority] of threads) assert.equal(priority, name === 'V8Worker' ? 19 : 0, name);
+  assert.ok(threads.some(([name]) => name === 'node-V8Worker'));
+  for (const [name, priority] of threads) assert.equal(priority, name === 'node-V8Worker' ? 19 : 0, name);
 });
 
 test('stepBack lowers the CPU priority of all threads to nice 10', { skip }, () => {
@@ -32,5 +32,5 @@ test('stepBack lowers the CPU priority of all threads to nice 10', { skip }, () 
 
 test("stepBack leaves V8's worker threads at nice 19 if quietWorkers was called first", { skip }, () => {
   for (const [name, priority] of prioritiesAfter('quietWorkers', 'stepBack'))
-    assert.equal(priority, name === 'V8Worker' ? 19 : 10, name);
+    assert.equal(priority, name === 'node-V8Worker' ? 19 : 10, name);
 });

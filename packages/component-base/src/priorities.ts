@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 
 /** The kernel's name for the threads in which V8 compiles and collects garbage. */
-const WORKER_NAME = 'V8Worker';
+const WORKER_NAME = 'node-V8Worker';
 /** Linux's lowest priority. */
 const LAST = 19;
 

@@ -111,7 +111,8 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
         call.on('response', resolve).on('error', reject).end(body),
       );
     if (request.verb === 'write') {
-      let [answer, headers]: [Answer | undefined, IncomingHttpHeaders] = [undefined, {}];
+      let answer = undefined as Answer | undefined;
+      let headers: IncomingHttpHeaders = {};
       const write = interceptor.onWrite(request, body, async () => {
         const response = await send();
         headers = forwarded(response);

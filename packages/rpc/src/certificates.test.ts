@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { text } from 'node:stream/consumers';
+import { connect } from 'node:tls';
 import { must } from '@kubelab/component-base';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
 import { Channel } from './channel.ts';
@@ -89,6 +91,20 @@ suite('client certificate rotation', () => {
       channel.close();
       await first.server.stop(0);
     }
+  });
+
+  test('an upgrade request that announces a body only loses its own connection', async (t) => {
+    const side = await sideOf('own');
+    const { server, port } = await serve(side.server, 0);
+    t.after(() => server.stop(0));
+
+    const [ca, cert, key] = [side.client.ca, side.client.cert, side.client.key].map(String);
+    const socket = connect({ host: '127.0.0.1', port, ca, cert, key });
+    socket.write(
+      'GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: messages\r\nContent-Length: 5\r\n\r\n',
+    );
+    assert.equal(await text(socket), '');
+    await accepted(`https://127.0.0.1:${port}`, side.client);
   });
 
   test('skipVerify accepts a self-signed server certificate', async () => {

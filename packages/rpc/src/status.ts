@@ -42,6 +42,8 @@ export class UnsentError extends RpcError {}
 
 /** The error text of grpc-js for a call that arrived while the server was closing the connection. */
 export const REFUSED = 'Stream refused by server';
+/** Its text for the same case, if the request was still being written. */
+const REFUSED_WRITE = 'Write error: Stream closed with error code NGHTTP2_REFUSED_STREAM';
 
 /** Reports whether `error` is an `RpcError` with one of the given statuses, or with any status if none are given. */
 export function isRpcError(error: unknown, ...names: StatusName[]): error is RpcError {
@@ -60,7 +62,7 @@ export function rpcErrorFrom(error: unknown): RpcError {
   if (error instanceof RpcError) return error;
   if (error instanceof Error && 'code' in error && typeof error.code === 'number') {
     const details = 'details' in error && typeof error.details === 'string' ? error.details : error.message;
-    return new RpcError(error.code, details, { cause: error });
+    return new RpcError(error.code, details === REFUSED_WRITE ? REFUSED : details, { cause: error });
   }
   return new RpcError(StatusCode.UNKNOWN, errorMessage(error), { cause: error });
 }

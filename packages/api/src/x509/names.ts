@@ -19,13 +19,11 @@ export interface AlternativeNames {
 /** Extracts the common name and organizations from a subject. If there are several common names, the last one is used. */
 export function subjectOf(name: Name): Subject {
   const textsOf = (type: 'CN' | 'O') => {
-    const texts = name.getField(type);
-    // Reject attribute values of unknown types, because a TLS server might read such a value as a name. They are detected by comparing
-    // `getField` with `toJSON`: the first returns the value as plain hex, and the second adds a marker.
-    const marked = name.toJSON().flatMap((attributes) => attributes[type] ?? []);
-    if (texts.some((text, i) => text !== marked[i]))
+    // Reject attribute values of unknown types, because a TLS server might read such a value as a name. `toJSON`
+    // marks them with a leading "#", which it escapes in a text.
+    if (name.toJSON().some((attributes) => attributes[type]?.some((value) => value.startsWith('#'))))
       throw new Error('x509: invalid RDNSequence: invalid attribute value: unsupported string type');
-    return texts;
+    return name.getField(type);
   };
   return { commonName: textsOf('CN').at(-1) ?? '', organizations: textsOf('O') };
 }

@@ -72,8 +72,8 @@ export async function serveLibrary(name: string): Promise<number> {
   const calls = callsOn(name);
   for await (const line of createInterface({ input: process.stdin })) {
     for (const signal of SIGNALS) process.off(signal, ignore);
-    const [call, argument] = JSON.parse(line) as [keyof Calls, never];
-    const result = await calls[call](argument);
+    const [call, argument] = JSON.parse(line) as [keyof Calls, unknown];
+    const result = await calls[call](argument as never);
     // Ignore signals between calls. Ctrl+C reaches both the parent process and this one. This process must stay alive, because the parent's
     // signal handler may still send it a call.
     for (const signal of SIGNALS) process.on(signal, ignore);

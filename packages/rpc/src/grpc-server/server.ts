@@ -181,6 +181,8 @@ export class GrpcServer {
 
   #upgradeBy(onUpgrade: (upgrade: Upgrade) => void): void {
     this.#http1.on('upgrade', (request, socket: Socket, head) => {
+      // Our upgrade requests have no body. Until a body has arrived, Node.js passes a wrapper instead of the socket.
+      if (!request.complete) return void socket.destroy();
       this.#upgraded.add(socket);
       socket.on('close', () => this.#upgraded.delete(socket));
       onUpgrade({ request, socket, head });

@@ -17,7 +17,7 @@ for (const slowKind of ['ReferenceGrant', 'Secret', 'CustomResourceDefinition'])
     const [clock, random, stop] = [new FakeClock(), seededRandom(1), new AbortController()];
     const client = new FakeKubeClient({ clock });
     const list = client.list.bind(client);
-    t.mock.method(client, 'list', async (type: ResourceType, options: never) => {
+    t.mock.method(client, 'list', async (type: ResourceType, options: Parameters<typeof list>[1]) => {
       if (type.kind === slowKind) await clock.sleep(2000);
       return list(type, options);
     });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
@@ -69,6 +70,16 @@ suite('the Docker API server', () => {
     const answer = await upgrade('/v1.44/exec/1/start', '{"Greeting":"hello "}', 'input');
     assert.match(answer, /^HTTP\/1\.1 101 /);
     assert.match(answer, /\r\n\r\nhello input$/);
+  });
+
+  test('the body of an upgrade request may arrive after its headers', async () => {
+    const socket = connect({ port: port(), host: '127.0.0.1', allowHalfOpen: true });
+    const body = '{"Greeting":"hello "}';
+    const fields = `Host: docker\r\nConnection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: ${body.length}`;
+    socket.write(`POST /exec/1/start HTTP/1.1\r\n${fields}\r\n\r\n`);
+    await once(server, 'upgrade');
+    socket.end(`${body}input`);
+    assert.match((await buffer(socket)).toString('utf8'), /^HTTP\/1\.1 101 [^]*\r\n\r\nhello input$/);
   });
 
   test('a rejected upgrade request gets an HTTP error with the reason', async () => {

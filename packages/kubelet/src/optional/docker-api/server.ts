@@ -1,5 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { errorMessage, readAtMost } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { http } from '@kubelab/component-base/http';
@@ -24,7 +25,7 @@ export interface Exchange {
   /** Starts a streaming response. */
   readonly stream: (type: string) => ServerResponse;
   /** Hijacks the connection as a raw bidirectional stream. */
-  readonly hijack: (type: string) => Socket;
+  readonly hijack: (type: string) => Duplex;
 }
 
 export interface Route {
@@ -93,7 +94,7 @@ function expressionOf(route: string): RegExp {
 function bodies(request: IncomingMessage, response: ServerResponse, upgrade: Upgrade | undefined) {
   return {
     json: async <T>(): Promise<Partial<T>> => {
-      const body = upgrade === undefined ? await bodyOf(request) : await bodyBefore(request, upgrade);
+      const body = await bodyOf(request);
       return body.length === 0 ? {} : (JSON.parse(body.toString('utf8')) as Partial<T>);
     },
     reply: (status: number, value?: unknown) => sendJson(response, status, value),
@@ -104,7 +105,8 @@ function bodies(request: IncomingMessage, response: ServerResponse, upgrade: Upg
     },
     hijack: (type: string) => {
       if (upgrade === undefined) throw new HttpError(400, 'the client must request a connection upgrade');
-      const { socket } = upgrade;
+      const { socket, head } = upgrade;
+      socket.unshift(head);
       response.detachSocket(socket);
       socket.write(
         `HTTP/1.1 101 UPGRADED\r\nContent-Type: ${type}\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n`,
@@ -118,23 +120,6 @@ async function bodyOf(request: IncomingMessage): Promise<Buffer> {
   const body = await readAtMost(request, BODY_BYTES_MAX);
   if (body === undefined) throw new HttpError(413, `the request has more than ${BODY_BYTES_MAX} bytes`);
   return body;
-}
-
-/** Reads the body of an upgrade request. The raw stream follows the body on the same connection. */
-async function bodyBefore(request: IncomingMessage, { socket, head }: Upgrade): Promise<Buffer> {
-  const length = Number(request.headers['content-length'] ?? 0);
-  if (length > BODY_BYTES_MAX) throw new HttpError(413, `the request has more than ${BODY_BYTES_MAX} bytes`);
-  let received = head;
-  while (received.length < length) {
-    const chunk = await new Promise<Buffer>((resolve, reject) => {
-      socket.once('data', resolve);
-      socket.once('close', () => reject(new HttpError(400, 'the request ended early')));
-    });
-    socket.pause();
-    received = Buffer.concat([received, chunk]);
-  }
-  if (received.length > length) socket.unshift(received.subarray(length));
-  return received.subarray(0, length);
 }
 
 function sendJson(response: ServerResponse, status: number, value: unknown): void {

@@ -140,7 +140,7 @@ suite('BackendTLSPolicy', () => {
         validation: { hostname: 'web.org', ...validation },
       },
     }) as BackendTlsPolicy;
-  const routes = [{ metadata: meta('r'), spec: { parentRefs, rules: [to('web')] } }] as never;
+  const routes = [{ metadata: meta('r'), spec: { parentRefs, rules: [to('web')] } }] as never[];
   const upstreamOf = (plan: GatewayPlan) =>
     plan.listeners.find(({ port }) => port === 80)?.routes.get('')?.[0]?.http?.backends[0]?.upstream;
   const reasons = (plan: GatewayPlan) =>
