@@ -106,8 +106,7 @@ export class RequestMetrics {
       this.#expiry.observe((certificate.notAfterMs - times.receivedMs) / 1000);
     const series = this.#seriesOf(request, info);
     const { labels, totals } = series;
-    let total = totals.get(code);
-    if (total === undefined) totals.set(code, (total = metrics.series(TOTAL, { ...labels, code })));
+    const total = totals.getOrInsertComputed(code, () => metrics.series(TOTAL, { ...labels, code }));
     total.value++;
     if (times.isDropped || code === 504) metrics.add(TERMINATIONS, { ...labels, code });
     if (times.isDropped || info?.verb === 'watch') return;

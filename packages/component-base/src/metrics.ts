@@ -148,9 +148,7 @@ export class Metrics {
 
   /** Lists a metric in scrapes even while it has no series. */
   declare(metric: Metric): Family {
-    let family = this.#families.get(metric.name);
-    if (family === undefined) this.#families.set(metric.name, (family = { metric, series: new Map() }));
-    return family;
+    return this.#families.getOrInsertComputed(metric.name, () => ({ metric, series: new Map() }));
   }
 
   /** Removes the series that have these labels, for example those of a deleted pod. */
@@ -169,9 +167,7 @@ export class Metrics {
   /** Returns the part of the registry that is served at `/metrics/NAME` instead of `/metrics`. */
   page(name: string): Metrics {
     this.#pages ??= new Map();
-    const page = this.#pages.get(name) ?? new Metrics();
-    this.#pages.set(name, page);
-    return page;
+    return this.#pages.getOrInsertComputed(name, () => new Metrics());
   }
 
   findPage(name: string): Metrics | undefined {

@@ -42,12 +42,7 @@ export class ServiceAccountClients {
   of(controller: string): KubeClient {
     const account = accountOf(controller);
     if (account === undefined) return this.#group.own;
-    let client = this.#clients.get(account);
-    if (client === undefined) {
-      client = this.#group.withToken(this.#tokens(account));
-      this.#clients.set(account, client);
-    }
-    return client;
+    return this.#clients.getOrInsertComputed(account, () => this.#group.withToken(this.#tokens(account)));
   }
 
   /** Creates the missing accounts of these controllers, so that they exist before their first use. */

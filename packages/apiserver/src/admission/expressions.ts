@@ -251,12 +251,7 @@ class NamedValues extends CelStruct {
   override find(name: string): CelValue | undefined {
     const program = this.#programs.get(name);
     if (program === undefined) return undefined;
-    let value = this.#known.get(name);
-    if (value === undefined) {
-      value = this.#evaluate(name, program);
-      this.#known.set(name, value);
-    }
-    return value;
+    return this.#known.getOrInsertComputed(name, () => this.#evaluate(name, program));
   }
 
   #evaluate(name: string, program: Program): CelValue {

@@ -16,9 +16,7 @@ export class Round {
 
   /** Returns the reinvocation state of a plugin that calls webhooks or policies. */
   repeatsOf(plugin: string): Repeats {
-    const known = this.#repeats.get(plugin) ?? new Repeats(this);
-    this.#repeats.set(plugin, known);
-    return known;
+    return this.#repeats.getOrInsertComputed(plugin, () => new Repeats(this));
   }
 
   /** Starts a second pass if the first pass changed the object. Returns whether it started one. */

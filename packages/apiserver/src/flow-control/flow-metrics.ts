@@ -91,8 +91,7 @@ export class FlowMetrics {
   }
 
   #seriesOf(level: Level, schema: string): FlowSeries {
-    let all = this.#series.get(level);
-    if (all === undefined) this.#series.set(level, (all = new Map()));
+    const all = this.#series.getOrInsertComputed(level, () => new Map());
     const known = all.get(schema);
     if (known !== undefined) return known;
     const labels = { priority_level: level.name, flow_schema: schema };

@@ -215,12 +215,9 @@ export class RestListener {
     const isHttp2 = 'stream' in raw;
     const session = isHttp2 ? raw.stream.session : undefined;
     const key: object = session ?? raw.socket;
-    let peer = this.#peers.get(key);
-    if (peer === undefined) {
-      peer = peerOfSocket(raw.socket as TLSSocket, this.#authorities);
-      this.#peers.set(key, peer);
-    }
-    return peer;
+    return this.#peers.getOrInsertComputed(key, () =>
+      peerOfSocket(raw.socket as TLSSocket, this.#authorities),
+    );
   }
 }
 

@@ -37,8 +37,9 @@ export function discoveryRoutes(
     if (madeFor !== now) documents.clear();
     madeFor = now;
     const key = `${base} ${version}`;
-    const document = documents.get(key) ?? aggregate(base, version, served.all, aggregator.remote);
-    documents.set(key, document);
+    const document = documents.getOrInsertComputed(key, () =>
+      aggregate(base, version, served.all, aggregator.remote),
+    );
     return conditional(document, request);
   };
   const root = (base: 'core' | 'apis', plain: () => object) => (request: ApiRequest) => {

@@ -25,8 +25,7 @@ export function watchEncoder(projection: Projection): WatchEncoder {
 }
 
 function sharedFrame(event: OutEvent, form: string, encoder: WatchEncoder): Uint8Array {
-  let byForm = frames.get(event);
-  if (byForm === undefined) frames.set(event, (byForm = new Map<string, Uint8Array>()));
+  const byForm = frames.getOrInsertComputed(event, () => new Map<string, Uint8Array>());
   let frame = byForm.get(form);
   if (frame === undefined) byForm.set(form, (frame = encoder.frame(event)));
   return frame;

@@ -34,8 +34,9 @@ export class GapWarnings {
   /** Returns warnings for the object's unimplemented fields. An update only warns about the fields that it sets or changes. */
   of(resource: ServedResource, object: KubeObject, old?: KubeObject): string[] {
     if (!BUILT_IN.has(resource.schema)) return [];
-    const plan = this.#kinds.get(resource.schema) ?? this.#planFor(storedVersionOf(resource).schema);
-    this.#kinds.set(resource.schema, plan);
+    const plan = this.#kinds.getOrInsertComputed(resource.schema, () =>
+      this.#planFor(storedVersionOf(resource).schema),
+    );
     if (plan.size === 0) return [];
     const gapsOf = (one: KubeObject) => {
       const found = new Map<string, unknown>();

@@ -333,9 +333,7 @@ function freshen(types: readonly CelType[]): readonly CelType[] {
   const renamed = new Map<string, CelType>();
   const rename = (type: CelType): CelType => {
     if (type.kind === 'param') {
-      const fresh = renamed.get(type.name) ?? Bindings.newParameter();
-      renamed.set(type.name, fresh);
-      return fresh;
+      return renamed.getOrInsertComputed(type.name, () => Bindings.newParameter());
     }
     return type.params.length === 0 ? type : { ...type, params: type.params.map(rename) };
   };

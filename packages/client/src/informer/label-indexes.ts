@@ -41,9 +41,7 @@ export function indexBySelector<T extends KubeObject>(
   // The index asks again when it removes an object, and must get the same answer.
   const chosen = new WeakMap<object, string[]>();
   informer.addIndex(BY_SELECTOR, (object) => {
-    const labels = chosen.get(object) ?? leastUsedLabel(object);
-    chosen.set(object, labels);
-    return labels;
+    return chosen.getOrInsertComputed(object, () => leastUsedLabel(object));
   });
   const selectors = new WeakMap<object, LabelMatcher | undefined>();
   return (selected) =>

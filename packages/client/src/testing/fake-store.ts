@@ -28,9 +28,7 @@ export class FakeStore {
 
   of(type: ResourceType): Map<ObjectKey, KubeObject> {
     const id = resourceId(type);
-    let objects = this.#objects.get(id);
-    if (objects === undefined) this.#objects.set(id, (objects = new Map()));
-    return objects;
+    return this.#objects.getOrInsertComputed(id, () => new Map());
   }
   get(type: ResourceType, key: ObjectKey): KubeObject {
     const object = this.of(type).get(key);

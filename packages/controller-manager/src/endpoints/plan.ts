@@ -36,8 +36,7 @@ export function planSubsets(service: CachedService, pods: readonly CachedPod[]):
     const ports = endpointPorts(service, pod);
     if (ports === undefined) continue;
     const key = JSON.stringify(ports);
-    const group = groups.get(key) ?? { ports, ready: [], notReady: [] };
-    groups.set(key, group);
+    const group = groups.getOrInsertComputed(key, () => ({ ports, ready: [], notReady: [] }));
     (ready ? group.ready : group.notReady).push(addressOf(service, pod, ip));
   }
   return [...groups.entries()]

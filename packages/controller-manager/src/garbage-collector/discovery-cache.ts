@@ -25,8 +25,7 @@ export class DiscoveryCache {
     const group = /^\/apis\/([^/]+)\//.exec(path)?.[1];
     if (group === undefined) return this.#client.raw('get', path);
     // If the group is forgotten during the request, the response goes to a map that is no longer used.
-    const responses = this.#groups.get(group) ?? new Map<string, unknown>();
-    this.#groups.set(group, responses);
+    const responses = this.#groups.getOrInsertComputed(group, () => new Map<string, unknown>());
     if (!responses.has(path)) responses.set(path, await this.#client.raw('get', path));
     return responses.get(path);
   }

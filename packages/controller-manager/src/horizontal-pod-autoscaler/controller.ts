@@ -104,8 +104,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     tell(ABLE, 'True', 'SucceededGetScale', "the HPA controller was able to get the target's current scale");
     const current = scale.spec?.replicas ?? 0;
     const desired = hpa.status?.desiredReplicas ?? 0;
-    const history = histories.get(key) ?? newHistory(current, clock.monotonic());
-    histories.set(key, history);
+    const history = histories.getOrInsertComputed(key, () => newHistory(current, clock.monotonic()));
     const bounds = { min, max, current };
     if (current === 0 && min !== 0) {
       const message = 'scaling is disabled since the replica count of the target is zero';

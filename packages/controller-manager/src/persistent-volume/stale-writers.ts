@@ -97,9 +97,7 @@ export function staleWriterWarnings(
   }
 
   function stateOf(key: string): ClaimState {
-    const state = states.get(key) ?? { deleted: new Map(), warned: new Set() };
-    states.set(key, state);
-    return state;
+    return states.getOrInsertComputed(key, () => ({ deleted: new Map(), warned: new Set() }));
   }
 
   function isUnreachable({ spec }: CachedPod): boolean {

@@ -70,8 +70,7 @@ export function podGcController(
     const lost = new Set<string>();
     for (const name of named) {
       if (name === '' || nodes.get(name) !== undefined) continue;
-      const sinceMs = missingSinceMs.get(name) ?? nowMs;
-      missingSinceMs.set(name, sinceMs);
+      const sinceMs = missingSinceMs.getOrInsert(name, nowMs);
       if (nowMs - sinceMs >= quarantineMs && (await isGone(name))) lost.add(name);
     }
     return lost;

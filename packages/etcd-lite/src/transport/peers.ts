@@ -95,8 +95,7 @@ export class Peers implements PeerTransport {
         void this.#sendSnapshot(message);
         continue;
       }
-      const batch = batches.get(message.to) ?? { wires: [], bytes: 0 };
-      batches.set(message.to, batch);
+      const batch = batches.getOrInsertComputed(message.to, () => ({ wires: [], bytes: 0 }));
       batch.wires.push(messageToWire(message));
       batch.bytes += sizeOf(message);
       if (batch.bytes > BATCH_BYTES_MAX) flush(message.to);

@@ -77,9 +77,7 @@ export async function openRepository(
         const proxy = proxyFor(url, env);
         const proxyEnv = { http_proxy: proxy, https_proxy: proxy };
         const options = { proxyEnv, lookup: lookUpRemote, secureContext, rejectUnauthorized };
-        const agent = agents.get(url.origin) ?? createAgent(url, options);
-        agents.set(url.origin, agent);
-        return agent;
+        return agents.getOrInsertComputed(url.origin, () => createAgent(url, options));
       };
       const query = isMirror && namesRegistry ? '?ns=docker.io' : '';
       return new RegistryClient(endpoint, path, { agentFor, query });

@@ -63,8 +63,7 @@ export function compileRoutes(sources: RouteSources): RouteTable {
 
     for (const { host = '', http } of rules) {
       const place = { ingress, sources, hasTls: hasTls(ingress, host) };
-      const routes = hosts.get(host) ?? [];
-      hosts.set(host, routes);
+      const routes = hosts.getOrInsert(host, []);
       if (isNginx(ingress) && host !== '' && !servers.has(host))
         servers.set(host, routeOf(place, ROOT, defaultBackend));
       if (isPassthrough(annotations)) passedHosts.add(host);

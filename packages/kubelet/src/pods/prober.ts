@@ -98,9 +98,10 @@ export class Prober implements ProbeResults {
 
   /** PROBE-3: begins the periods of a pod's probes, unless they have begun. */
   addPod(uid: string): ProbedPod {
-    const pod = this.#pods.get(uid) ?? { sinceMs: this.#options.clock.monotonic(), containers: new Set() };
-    this.#pods.set(uid, pod);
-    return pod;
+    return this.#pods.getOrInsertComputed(uid, () => ({
+      sinceMs: this.#options.clock.monotonic(),
+      containers: new Set(),
+    }));
   }
 
   /**

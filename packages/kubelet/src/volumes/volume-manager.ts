@@ -135,9 +135,7 @@ export class VolumeManager {
   }
 
   #stateOf(uid: string): PodVolumes {
-    const state = this.#pods.get(uid) ?? new PodVolumes();
-    this.#pods.set(uid, state);
-    return state;
+    return this.#pods.getOrInsertComputed(uid, () => new PodVolumes());
   }
 
   /** VOL-4: whether a container has had the volume. Its termination log's folder records that on disk. */
@@ -161,8 +159,7 @@ export class VolumeManager {
 
   async #prepare(pod: PodObject, volume: VolumeSpec, hostData?: HostData): Promise<PreparedVolume> {
     const { mounting, plugins } = this.#stateOf(pod.metadata.uid);
-    const known = plugins.get(volume.name) ?? pluginName(volume);
-    plugins.set(volume.name, known);
+    const known = plugins.getOrInsertComputed(volume.name, () => pluginName(volume));
     const ended = timeMount(this.#options.metrics, this.#options.clock);
     const setUpOne = () => this.#setUpOne(pod, volume);
     const setUp = hostData?.mountKept().then(setUpOne) ?? setUpOne();

@@ -125,8 +125,7 @@ export class ProcessManager {
 
   /** Starts the process unless it already runs. */
   start(name: string, spec: ProcessSpec): void {
-    const kept = this.#kept.get(name) ?? this.#new(spec);
-    this.#kept.set(name, kept);
+    const kept = this.#kept.getOrInsertComputed(name, () => this.#new(spec));
     kept.spec = spec;
     if (kept.state === 'running') return;
     if (kept.state === 'paused') return this.resume(name);

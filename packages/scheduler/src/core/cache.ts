@@ -96,9 +96,7 @@ export class SchedulerCache {
   }
 
   #nodeInfo(name: string): NodeInfo {
-    let info = this.#nodes.get(name);
-    if (info === undefined) this.#nodes.set(name, (info = new NodeInfo(name)));
-    return info;
+    return this.#nodes.getOrInsertComputed(name, () => new NodeInfo(name));
   }
   #dropIfEmpty(name: string): void {
     const info = this.#nodes.get(name);

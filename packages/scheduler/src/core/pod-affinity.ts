@@ -68,8 +68,7 @@ export class TopologyCounts {
   add(node: NodeLike, topologyKey: string, amount: number): void {
     const value = node.labels[topologyKey];
     if (value === undefined) return;
-    let byValue = this.#counts.get(topologyKey);
-    if (byValue === undefined) this.#counts.set(topologyKey, (byValue = new Map()));
+    const byValue = this.#counts.getOrInsertComputed(topologyKey, () => new Map());
     byValue.set(value, (byValue.get(value) ?? 0) + amount);
     this.#total += amount;
   }

@@ -227,9 +227,7 @@ export class SchedulingQueue {
     if (place === 'backoff') return this.#backoff;
     if (place === 'unschedulable') return this.#unschedulable;
     if (place === 'gated') return this.#gated;
-    let peers = this.#active.get(priority);
-    if (peers === undefined) this.#active.set(priority, (peers = new Map()));
-    return peers;
+    return this.#active.getOrInsertComputed(priority, () => new Map());
   }
 }
 

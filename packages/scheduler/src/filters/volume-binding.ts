@@ -159,8 +159,7 @@ const nodeMatchers = new WeakMap<AnyVolume, (node: AnyNode) => boolean>();
 export function isAccessible(volume: AnyVolume, node: AnyNode): boolean {
   const required = volume.spec?.nodeAffinity?.required;
   if (required === undefined) return true;
-  let matches = nodeMatchers.get(volume);
-  if (matches === undefined) nodeMatchers.set(volume, (matches = nodeSelectorMatcher(required)));
+  const matches = nodeMatchers.getOrInsertComputed(volume, () => nodeSelectorMatcher(required));
   return matches(node);
 }
 

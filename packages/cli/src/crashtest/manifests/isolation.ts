@@ -76,9 +76,7 @@ export class Isolation implements Disposable {
           : this.#holder.send(port, socket, (error) => error && socket.destroy()),
       );
     };
-    const opened = this.#relays.get(port) ?? open();
-    this.#relays.set(port, opened);
-    return opened;
+    return this.#relays.getOrInsertComputed(port, () => open());
   }
 
   /**

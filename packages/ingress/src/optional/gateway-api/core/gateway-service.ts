@@ -26,8 +26,10 @@ export function addressRequests(listeners: readonly JudgedListener[]): Map<strin
   for (const { gateway, listener, needsPort } of listeners) {
     if (!needsPort || taken.size >= count) continue;
     const key = objectKey(gateway);
-    const request = requests.get(key) ?? { metadata: serviceMetadata(gateway), ports: [] };
-    requests.set(key, request);
+    const request = requests.getOrInsertComputed(key, () => ({
+      metadata: serviceMetadata(gateway),
+      ports: [],
+    }));
     const [protocol, port] = [listener.protocol === 'UDP' ? 'UDP' : 'TCP', listener.port] as const;
     if (request.ports.some((each) => each.protocol === protocol && each.port === port)) continue;
     let offset = digestOf(`${key} ${protocol} ${port}`).readUInt32BE() % count;

@@ -16,8 +16,7 @@ export function devicesInUse(allocations: Iterable<DeepReadonly<AllocationResult
         continue;
       }
       shared.add(id);
-      const sums = capacity.get(id) ?? new Map<string, bigint>();
-      capacity.set(id, sums);
+      const sums = capacity.getOrInsertComputed(id, () => new Map<string, bigint>());
       for (const [name, amount] of amountsOf(consumedCapacity))
         sums.set(name, (sums.get(name) ?? 0n) + amount);
     }
