@@ -67,7 +67,8 @@ export function sniff<T>(
   const timer = setTimeout(() => socket.destroy(), SNIFF_TIMEOUT_MS);
   const forget = () => clearTimeout(timer);
   const look = () => {
-    const piece = socket.read() as Buffer | null;
+    // Without a size, `read` returns only the first buffered chunk, and the others cause no further event.
+    const piece = socket.read(socket.readableLength || undefined) as Buffer | null;
     if (piece === null) return;
     bytes = Buffer.concat([bytes, piece]);
     const verdict = judge(bytes);

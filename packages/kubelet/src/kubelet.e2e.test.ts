@@ -66,7 +66,7 @@ describe('the kubelet with a real container engine', { skip: skip ?? false }, ()
       tty: false,
     };
     await runtime.logs(id, options, { stdout: out, stderr: out }, new AbortController().signal);
-    return out.read()?.toString() ?? '';
+    return out.read(out.readableLength)?.toString() ?? '';
   };
   const logLine = (name: string, pattern: RegExp) =>
     eventually(`${name} logs ${pattern}`, async () => {

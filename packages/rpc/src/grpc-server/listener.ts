@@ -139,7 +139,8 @@ export class Listener {
   #readHandshake(socket: net.Socket, take: (piece: Buffer) => void, onTimeout: () => void): () => void {
     const timer = setTimeout(onTimeout, this.#options.handshakeTimeoutMs);
     const look = (): void => {
-      const piece = socket.read() as Buffer | null;
+      // Without a size, `read` returns only the first buffered chunk, and the others cause no further event.
+      const piece = socket.read(socket.readableLength || undefined) as Buffer | null;
       if (piece !== null) take(piece);
     };
     const stop = (): void => {

@@ -111,7 +111,7 @@ describe('the Docker runtime on a real engine', { skip: skip ?? false }, () => {
         await runtime.exec(id, ['sh', '-c', 'echo OCI runtime exec failed; exit 126'], tty, io),
         126,
       );
-      assert.match(String(stdout.read()), /^OCI runtime exec failed\r?\n$/);
+      assert.match(String(stdout.read(stdout.readableLength)), /^OCI runtime exec failed\r?\n$/);
     }
 
     await runtime.stopContainer(id, 0);
@@ -154,8 +154,8 @@ describe('the Docker runtime on a real engine', { skip: skip ?? false }, () => {
     const code = runtime.exec(id, ['sh', '-c', 'cat; echo err >&2; exit 7'], false, io);
     io.stdin.end('hello\n');
     assert.equal(await code, 7);
-    assert.equal(io.stdout.read()?.toString(), 'hello\n');
-    assert.equal(io.stderr.read()?.toString(), 'err\n');
+    assert.equal(io.stdout.read(io.stdout.readableLength)?.toString(), 'hello\n');
+    assert.equal(io.stderr.read(io.stderr.readableLength)?.toString(), 'err\n');
     const tty = streams();
     assert.equal(
       await runtime.exec(id, ['sh', '-c', 'echo tty; ls -l /proc/self/fd/0'], true, {
@@ -164,7 +164,7 @@ describe('the Docker runtime on a real engine', { skip: skip ?? false }, () => {
       }),
       0,
     );
-    assert.match(tty.stdout.read()?.toString() ?? '', /tty\r\n.*pts/s);
+    assert.match(tty.stdout.read(tty.stdout.readableLength)?.toString() ?? '', /tty\r\n.*pts/s);
     assert.deepEqual(await runtime.execSync(id, ['sh', '-c', 'echo hi; exit 3'], 5_000), {
       exitCode: 3,
       output: 'hi\n',
@@ -208,5 +208,5 @@ async function readLog(runtime: Runtime, id: string): Promise<string> {
   const out = new PassThrough();
   const options = { follow: false, timestamps: false, tailLines: undefined, sinceMs: undefined, tty: false };
   await runtime.logs(id, options, { stdout: out, stderr: out }, new AbortController().signal);
-  return out.read()?.toString() ?? '';
+  return out.read(out.readableLength)?.toString() ?? '';
 }
