@@ -102,7 +102,7 @@ export async function check(lab: OpenLab): Promise<Verdict | undefined> {
   const machine = firstMachine(lab);
   if (page.verify === undefined || machine === undefined) return undefined;
   if (place.passed.includes(place.pageIndex)) return { isDone: true, found: place.found };
-  const verdict = await askCheck(machine, lesson, page.verify);
+  const verdict = await askCheck(machine, lesson, page);
   const now = currentOf(lab);
   // Do not record the result if the learner left this step while the check was running. The result could be wrong, because many checks pass
   // while the cluster is being reset.

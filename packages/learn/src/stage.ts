@@ -4,6 +4,7 @@
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { must } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTreeSync } from '@kubelab/component-base/remove-tree';
 import type { OpenLab } from '@kubelab/lab';
@@ -16,6 +17,7 @@ import { lastLine, Machine, type Outcome } from './machine.ts';
 import { playerFolder } from './records.ts';
 
 const VERIFY_SECONDS = 60;
+const CONFIRM_MS = 2000;
 const FOREGROUND_SECONDS = 300;
 /** The exit code of the `timeout` command when the time limit is reached. */
 export const TIMED_OUT = 124;
@@ -163,12 +165,24 @@ export async function* failuresOf(
   else yield* await Promise.race([foreground, after(afterFailureMs, [givenUp])]);
 }
 
-export async function askCheck(machine: Machine, lesson: Lesson, verify: string): Promise<Verdict> {
-  const { code, stdout, stderr } = await machine.runScript(
-    'verify',
-    readLessonFile(lesson, verify),
-    VERIFY_SECONDS,
+/**
+ * Runs a step's check. It has to pass twice, so that a state that lasts only a moment does not count. That does not apply to a step
+ * without a solution script, because checks that were written for Killercoda may clean up when they pass.
+ */
+export async function askCheck(machine: Machine, lesson: Lesson, page: Page): Promise<Verdict> {
+  const script = readLessonFile(lesson, must(page.verify, 'the step has a check')).replace(
+    '. /opt/lesson/check.sh',
+    // The lab's copy of these functions is outdated if an earlier release of kubelab started the lesson.
+    (line) => (isBuiltIn(lesson) ? readLessonFile(lesson, '../shared/check.sh') : line),
   );
+  const verdict = await runCheck(machine, script);
+  if (!verdict.isDone || page.solution === undefined) return verdict;
+  await delay(CONFIRM_MS);
+  return runCheck(machine, script);
+}
+
+async function runCheck(machine: Machine, script: string): Promise<Verdict> {
+  const { code, stdout, stderr } = await machine.runScript('verify', script, VERIFY_SECONDS);
   if (code === TIMED_OUT) return { isDone: false, found: `The check took longer than ${VERIFY_SECONDS} s.` };
   const silent = code === 0 ? 'The check passed.' : 'The check failed without a message.';
   return { isDone: code === 0, found: lastLine(stdout) || lastLine(stderr) || silent };

@@ -29,8 +29,8 @@ export function noticeFor(lessons: readonly Lesson[], driver: Driver): string {
  */
 function* textsOf(lesson: Lesson): Generator<readonly [string, string]> {
   const { folder, pages } = lesson;
-  const named = pages.flatMap(({ text, background, foreground, verify, hint, solution, wrong }) =>
-    [text, background, foreground, verify, hint, solution, wrong].filter((name) => name !== undefined),
+  const named = pages.flatMap(({ text, background, foreground, verify, hint, solution, wrong, right }) =>
+    [text, background, foreground, verify, hint, solution, wrong, right].filter((name) => name !== undefined),
   );
   for (const name of new Set(named)) yield [name, ifValid(() => readLessonFile(lesson, name)) ?? ''];
   for (const name of globSync('**/*.{yaml,yml,json,sh}', { cwd: folder, exclude: ['**/node_modules'] })) {

@@ -1,6 +1,5 @@
 /**
- * Verifies a lesson's checks. Each check must fail initially, still fail after the wrong solution is run, and pass after the correct one is
- * run.
+ * Verifies a lesson's checks. Each check must fail initially, still fail after each wrong solution, and pass after each correct one.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { must } from '@kubelab/component-base';
@@ -52,22 +51,35 @@ async function* verifyPage(
   page: Page,
   waitMs: number,
 ): AsyncGenerator<Finding, boolean> {
-  const { verify, wrong, solution } = page;
-  const expectRed = async (script: string, when: string): Promise<Finding> => {
-    const { isDone, found } = await askCheck(machine, lesson, script);
-    return { verdict: isDone ? 'FAILED' : 'ok', text: `${isDone ? 'green' : 'red'} ${when}: ${found}` };
+  const { verify, wrong, solution, right } = page;
+  const run = (script: string) => machine.runScript('solution', script, SCRIPT_SECONDS);
+  const attempts = (name: string | undefined) =>
+    name === undefined || verify === undefined ? [] : attemptsIn(readLessonFile(lesson, name));
+  /** Repeats the check until it passes, or fails with the advice. Without `advice`, it is expected to pass. */
+  const expect = async (when: string, advice?: string): Promise<Finding> => {
+    const untilMs = performance.now() + waitMs;
+    for (let pollMs = POLL_MS.min; ; pollMs = Math.min(2 * pollMs, POLL_MS.max)) {
+      const { isDone, found } = await askCheck(machine, lesson, page);
+      if (isDone) return { verdict: advice === undefined ? 'ok' : 'FAILED', text: `green ${when}: ${found}` };
+      if (advice !== undefined && found.includes(advice))
+        return { verdict: 'ok', text: `red ${when}: ${found}` };
+      const state = advice === undefined ? 'still red' : `no advice "${advice}"`;
+      if (performance.now() > untilMs) return { verdict: 'FAILED', text: `${state} ${when}: ${found}` };
+      await delay(pollMs);
+    }
   };
-  if (verify !== undefined) yield await expectRed(verify, 'before');
-  if (verify !== undefined && wrong !== undefined) {
-    await machine.runScript('solution', readLessonFile(lesson, wrong), SCRIPT_SECONDS);
-    yield await expectRed(verify, 'after the wrong solution');
+  if (verify !== undefined) yield await expect('before', '');
+  for (const [index, { script, advice, followUp }] of attempts(wrong).entries()) {
+    await run(script);
+    yield await expect(`after ${index === 0 ? 'the wrong solution' : `wrong solution ${index + 1}`}`, advice);
+    if (followUp.trim() !== '') await run(followUp);
   }
   const blocks = page.kind === 'step' ? commandsIn(readPageText(lesson, page).whole) : [];
   const scripts = solution === undefined ? blocks : [readLessonFile(lesson, solution)];
   for (const script of scripts) {
     const outcome = await (solution === undefined
       ? machine.runScript('block', script, BLOCK_SECONDS)
-      : machine.runScript('solution', script, SCRIPT_SECONDS));
+      : run(script));
     if (outcome.code !== 0)
       yield { verdict: 'note', text: `${solution ?? `"${script.split('\n')[0]}"`} ${failureOf(outcome)}` };
   }
@@ -79,17 +91,20 @@ async function* verifyPage(
     yield { verdict: 'FAILED', text: 'the step has no solution: neither a script, nor code in its text' };
     return false;
   }
-  const untilMs = performance.now() + waitMs;
-  for (let pollMs = POLL_MS.min; ; pollMs = Math.min(2 * pollMs, POLL_MS.max)) {
-    const { isDone, found } = await askCheck(machine, lesson, verify);
-    if (!isDone && performance.now() < untilMs) {
-      await delay(pollMs);
-      continue;
-    }
-    yield {
-      verdict: isDone ? 'ok' : 'FAILED',
-      text: `${isDone ? 'green' : 'still red'} after the solution: ${found}`,
-    };
-    return isDone;
+  const solved = await expect('after the solution');
+  yield solved;
+  if (solved.verdict !== 'ok') return false;
+  for (const [index, { script }] of attempts(right).entries()) {
+    await run(script);
+    yield await expect(`after alternative solution ${index + 1}`);
   }
+  return true;
+}
+
+/** Splits a script into attempts at `# ---` lines, and each attempt at its `# Advice: TEXT` line. */
+function attemptsIn(text: string) {
+  return text.split(/^# ---$/m).map((attempt) => {
+    const [script = '', advice = '', followUp = ''] = attempt.split(/^# Advice: (.+)$/m);
+    return { script, advice, followUp };
+  });
 }

@@ -13,6 +13,7 @@ export interface Page {
   readonly hint: string | undefined;
   readonly solution: string | undefined;
   readonly wrong: string | undefined;
+  readonly right: string | undefined;
 }
 
 export interface Asset {
@@ -93,6 +94,7 @@ function pageOf(kind: Page['kind'], value: unknown, place: string, title: string
     hint: ofStep('hint'),
     solution: ofStep('solution'),
     wrong: ofStep('wrong'),
+    right: ofStep('right'),
   };
 }
 
