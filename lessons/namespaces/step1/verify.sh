@@ -1,7 +1,7 @@
 #!/bin/bash
 . /opt/lesson/check.sh
 
-hard=$(get quota -n shop -o json | jq -r '[.items[].spec.hard | .pods // ."count/pods" // empty][0] // empty')
+hard=$(get quota -n shop -o json | jq -r '[.items[].spec.hard | .pods // ."count/pods" // empty | tonumber] | min // empty')
 [ -n "$hard" ] || fail "The namespace shop has no quota for Pods."
 [ "$hard" = 2 ] || fail "The quota allows $hard Pods, not 2."
 [ "$(get deployment web -n shop -o jsonpath='{.spec.replicas}')" = 3 ] || fail "The namespace shop has no Deployment web with 3 replicas."

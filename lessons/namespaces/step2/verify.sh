@@ -3,7 +3,10 @@
 
 can() { kubectl auth can-i --request-timeout=5s -q --as=system:serviceaccount:shop:robot "$@"; }
 can list pods -n shop || fail "The robot cannot list the Pods in shop."
-! can list pods -n default || fail "The robot can also list Pods in other namespaces."
-! can delete pods -n shop || fail "The robot can also delete Pods."
-! can get secrets -n shop && ! can list secrets -n shop || fail "The robot can also read Secrets."
+for namespace in default kube-system; do
+  ! can list pods -n $namespace || fail "The robot can also list Pods in the namespace $namespace. Delete the binding that allows it."
+done
+for request in {delete,deletecollection}' pods' {get,list,watch}' secrets'; do
+  ! can $request -n shop || fail "The robot can also $request. Remove that permission."
+done
 echo "The robot can list Pods in shop, but not in other namespaces."

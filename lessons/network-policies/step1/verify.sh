@@ -5,5 +5,7 @@
 for pair in 'other/visitor shop/web' 'monitoring/scraper shop/db'; do
   [ "$(./connect $pair)" = fails ] || fail "${pair% *} can still connect to ${pair#* }."
 done
-[ "$(./connect shop/web shop/db)" = works ] || fail "Other namespaces are blocked, but web cannot connect to db either."
-echo "web can connect to db, and other namespaces are blocked."
+for pair in 'shop/web shop/db' 'shop/db shop/web'; do
+  [ "$(./connect $pair)" = works ] || fail "Other namespaces are blocked, but ${pair% *} cannot connect to ${pair#* } either."
+done
+echo "web and db can connect to each other, and other namespaces are blocked."

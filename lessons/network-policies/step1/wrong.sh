@@ -13,3 +13,7 @@ spec:
     - from:
         - namespaceSelector: {}
 EOF
+# ---
+# Only web may connect, so db cannot reach web.
+kubectl patch networkpolicy ingress-from-shop -n shop --type=merge -p '{"spec": {"ingress": [{"from": [{"podSelector": {"matchLabels": {"app": "web"}}}]}]}}'
+# Advice: shop/db cannot connect

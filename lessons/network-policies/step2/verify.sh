@@ -7,4 +7,5 @@
 dns=$(get service kube-dns -n kube-system -o jsonpath='{.spec.clusterIP}')
 inside -n shop web -- timeout 5 node -e "require('net').connect(53, '$dns', () => process.exit())" ||
   fail "DNS works over UDP, but not over TCP, which large responses need."
+[ "$(./connect shop/db other/visitor)" = fails ] || fail "db can still connect to other/visitor. The policy must select all Pods in shop."
 echo "web can request http://db, and cannot connect to other/visitor."

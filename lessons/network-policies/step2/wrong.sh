@@ -19,3 +19,9 @@ spec:
       ports:
         - {port: 53}
 EOF
+# ---
+# The egress policies select only web, so db can reach every Pod.
+kubectl patch networkpolicy egress-to-dns egress-to-shop -n shop --type=merge -p '{"spec": {"podSelector": {"matchLabels": {"app": "web"}}}}'
+kubectl patch networkpolicy egress-to-dns -n shop --type=merge -p '{"spec": {"egress": [{"ports": [{"port": 53, "protocol": "UDP"}, {"port": 53}]}]}}'
+# Advice: db can still connect
+kubectl delete networkpolicy egress-to-dns egress-to-shop -n shop

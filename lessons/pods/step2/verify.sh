@@ -9,5 +9,7 @@ for container in web clock; do
   jq -e --arg name $container '.spec.containers[] | select(.name == $name) | any(.volumeMounts[]?; .mountPath | test("^/www/?$"))' \
     <<<"$pod" >/dev/null || fail "The container $container has no volume mounted at /www."
 done
+matches '[.spec.containers[].volumeMounts[] | select(.mountPath | test("^/www/?$")) | [.name, .subPath]] | unique | length == 1' pod duo ||
+  fail "Each container has its own volume at /www. They must mount the same one."
 time=$(inside duo -c clock -- timeout 2 wget -q -O - http://localhost:8080/time.txt) || fail "The container web does not serve time.txt."
 echo "The container web serves what clock wrote: $time."

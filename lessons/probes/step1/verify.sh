@@ -4,6 +4,7 @@
 probe=$(get deployment web -o jsonpath='{.spec.template.spec.containers[0].readinessProbe}')
 [ -n "$probe" ] || fail "The container has no readiness probe.$(unapplied web.yaml readinessProbe)"
 [[ $probe != *tcpSocket* ]] || fail "The probe only opens a TCP connection, which a broken server also accepts."
+require_page "$probe"
 # A Pod that is still starting is also unready. Only a broken Pod has a running httpd but no index.html.
 unready=$(get endpointslices -l kubernetes.io/service-name=web -o json |
   jq -r '[.items[].endpoints[]?.conditions.ready] as $all | .items[].endpoints[]?

@@ -2,8 +2,7 @@
 . /opt/lesson/check.sh
 
 [ -s answer ] || fail "The file answer does not contain a name yet."
-name=$(answer)
-name=${name#http://}
+name=$(sed -E 's|^http://||; s|(:80)?/?$||' <<<"$(answer)")
 case $name in
   web.default) ;;
   web.default.svc | web.default.svc.cluster.local | web.default.svc.cluster.local.) fail "$name works, but there is a shorter name." ;;
