@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
 import { shellQuote } from '@kubelab/component-base/shell-quote';
@@ -20,10 +20,45 @@ suite('the course', { skip: await lessonsUnavailable() }, () => {
   // Each lesson starts from the state that the previous one left, as it does for a learner.
   for (const lesson of COURSE.filter((each) => !needsSystemd(each))) testLesson(lab, lesson, 'netns');
 
+  const learn = (...words: string[]) =>
+    lab.kubelab(['learn', '--driver', 'netns', ...words], { timeoutMs: 400_000 });
+  const inside = (line: string) => learn('shell', '--', 'bash', '-c', line);
+
+  test('after a restart of the lab, a check says which fault to repeat, and then accepts the solution', async () => {
+    const solve = async (step: number) =>
+      must(
+        'the solution',
+        await inside(readFileSync(join(ROOT, `lessons/quorum-lost/step${step}/solution.sh`), 'utf8')),
+      );
+    must('the lesson', await learn('quorum-lost'));
+    must('step 1', await learn('next'));
+    await solve(1);
+    must('step 2', await learn('next'));
+    // If kubelab is updated during a lesson, the lab's copy of the shared functions is outdated.
+    must('the outdated file', await inside(': >/opt/lesson/check.sh'));
+    await lab.ok(['stop']);
+    assert.match((await learn('check')).stdout, /^Not yet: etcd has a quorum again/m);
+    must(
+      'the Pod',
+      await inside('until k exec web -- true; do sleep 1; done; k wait --for=condition=Ready pod/web'),
+    );
+    await solve(1);
+    await solve(2);
+    assert.match((await learn('check')).stdout, /^Done/);
+  });
+
+  test('a state that lasts only a moment does not pass a step, but a Killercoda check runs only once', async () => {
+    const steps = [{ verify: 'verify.sh', solution: 'foreground.sh' }, { verify: 'verify.sh' }];
+    const files = { 'index.json': JSON.stringify({ details: { steps } }), 'verify.sh': 'mkdir seen' };
+    must('the lesson', await learn(writeScenario(lab, 'brief', files)));
+    must('the step', await learn('next'));
+    assert.match((await learn('check')).stdout, /^Not yet: .*File exists/);
+    must('the next step', await learn('next', '--skip'));
+    must('the cleanup', await inside('rmdir seen'));
+    assert.match((await learn('check')).stdout, /^Done/);
+  });
+
   test('a lesson\'s shell works while the API server is down, and "learn again" then resets the lab', async () => {
-    const learn = (...words: string[]) =>
-      lab.kubelab(['learn', '--driver', 'netns', ...words], { timeoutMs: 400_000 });
-    const inside = (line: string) => learn('shell', '--', 'bash', '-c', line);
     must('the lesson', await learn(writeScenario(lab, 'plain', {})));
     must('the ConfigMap', await inside('k create cm settings --from-file colour'));
     const leave = `mkdir /${lab.name}; touch /tmp/left; (sleep 987 >/dev/null 2>&1 &); echo hi | ssh node01 'cat; hostname'`;

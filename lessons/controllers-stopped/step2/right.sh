@@ -1,0 +1,3 @@
+#!/bin/bash
+# The number can have a unit.
+echo 2 Pods > answer

@@ -1,0 +1,3 @@
+#!/bin/bash
+# Capital letters do not matter.
+echo "$(tr a-z A-Z < answer)." > answer

@@ -1,0 +1,3 @@
+#!/bin/bash
+# The number can be a word.
+echo two > answer
