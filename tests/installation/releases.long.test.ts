@@ -5,13 +5,15 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdtempDisposable, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test, type TestContext } from 'node:test';
 import { LabFolder } from '@kubelab/lab';
 import { writeClaim } from '@kubelab/lab/folder';
 import { crashtest, create, operator, withoutKubectl } from '../crashtest/support.ts';
+import { installNodeAndNpm } from '../support/clone.ts';
 import { execute, must, ROOT, TestLab } from '../support/lab.ts';
 import { namesIn, readRecording } from '../support/recording.ts';
 import { claim, podSpec, usesClaim, workload } from '../why/objects.ts';
@@ -83,6 +85,11 @@ async function assertMigrated(lab: TestLab): Promise<void> {
   }
 }
 
+// These releases were made for Node.js 24, and the first ones do not run on a later version.
+const programs = await mkdtempDisposable(join(tmpdir(), 'kubelab-node-'));
+after(() => programs.remove());
+const releasedNode = join(await installNodeAndNpm(programs.path, '24.21.0', '11'), 'node');
+
 for (const [commit, formats] of Object.entries(RELEASES)) {
   const skip = withoutKubectl || (await commitMissing(commit));
 
@@ -94,7 +101,7 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
       KUBELAB_SOURCES: '1',
       NODE_COMPILE_CACHE: join(lab.home, '.compiled'),
     };
-    const node = (...words: string[]) => execute(process.execPath, words, { env, ...SLOW });
+    const node = (...words: string[]) => execute(releasedNode, words, { env, ...SLOW });
     const fileOf = (name: string) => join(lab.home, name);
     const formatTest = (format: Format, title: string, body: (t: TestContext) => Promise<void>) => {
       if (formats.includes(format)) test(title, body);
