@@ -3,7 +3,7 @@ import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
 
 /**
  * Returns the TLS options that verify a server's certificate for `name`. An IP address is verified without being
- * sent, because SNI allows only host names and Node.js 25 rejects anything else.
+ * sent, because SNI allows only host names and Node.js rejects anything else.
  */
 export function verifyingName(
   name: string | undefined,

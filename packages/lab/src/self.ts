@@ -43,7 +43,6 @@ const NODE_OPTIONS = [
   '--no-parallel-scavenge',
   '--v8-pool-size=1',
   '--disable-warning=ExperimentalWarning',
-  '--disable-warning=DEP0123',
 ];
 
 // Disable V8's background threads for etcd. They run at the lowest priority, so on a busy machine etcd would have to wait for them, and
