@@ -90,8 +90,8 @@ file_has() {
   grep -qE "^[^#]*($2)" "$1"
 }
 
-# Succeeds if the API server responds, and its mirror Pod is ready and has this flag.
+# Succeeds if the API server responds, and its mirror Pod is ready and has a flag that matches this regular expression.
 apiserver_has() {
   get pods -n kube-system -l component=kube-apiserver -o json 2>/dev/null |
-    jq --arg flag "$1" '.items[0] | (.spec.containers[0].command | index($flag)) and .status.containerStatuses[0].ready' | grep -q true
+    jq --arg flag "$1" '.items[0] | (.spec.containers[0].command | any(test($flag))) and .status.containerStatuses[0].ready' | grep -q true
 }

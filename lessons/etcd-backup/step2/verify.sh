@@ -9,8 +9,8 @@ copy=$(mktemp) && cp $db "$copy"
 revision=$(etcdutl snapshot status "$copy" -w json 2>/dev/null | jq .revision)
 rm -f "$copy"
 ((${revision:-0} >= 1000000000)) || fail "The revision was not moved ahead. Delete the directory, and restore with all three flags."
-case $(answer) in
-  [Nn]o) echo "The restored data is in its directory, but etcd is not using it." ;;
+case $(answer_words | head -n 1) in
+  no | n) echo "The restored data is in its directory, but etcd is not using it." ;;
   "") fail "The file answer does not contain yes or no yet." ;;
   *) fail "Look again: kubectl get secret shop-key" ;;
 esac

@@ -1,0 +1,3 @@
+#!/bin/bash
+# Capital letters and punctuation do not matter.
+echo No. > answer
