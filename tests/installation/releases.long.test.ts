@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
-import { mkdtempDisposable, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { existsSync, mkdtempDisposableSync } from 'node:fs';
+import { readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -86,8 +86,8 @@ async function assertMigrated(lab: TestLab): Promise<void> {
 }
 
 // These releases were made for Node.js 24, and the first ones do not run on a later version.
-const programs = await mkdtempDisposable(join(tmpdir(), 'kubelab-node-'));
-after(() => programs.remove());
+const programs = mkdtempDisposableSync(join(tmpdir(), 'kubelab-node-'));
+process.once('exit', () => programs.remove());
 const releasedNode = join(await installNodeAndNpm(programs.path, '24.21.0', '11'), 'node');
 
 for (const [commit, formats] of Object.entries(RELEASES)) {

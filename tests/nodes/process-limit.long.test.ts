@@ -19,6 +19,8 @@ for (const runtime of ['containerd', 'docker'])
     timeout: 600_000,
   }, async (t) => {
     const lab = new TestLab('pids');
+    // The pod's log ends with the error that the test provokes.
+    lab.leavesFaults = true;
     t.after(() => lab.remove());
     const flags = ['--light', '--driver=netns', `--runtime=${runtime}`, '--kubelet-arg=pod-max-pids=20'];
     await lab.ok(['up', ...flags], { timeoutMs: 400_000 });
