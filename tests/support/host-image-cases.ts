@@ -136,11 +136,14 @@ test('an image with absent platforms can be loaded, also under another name', as
   await assertRuns('renamed:1', 'Never', 'saved');
 });
 
-test('a node gets such an image from the host, by tag or by digest', async () => {
-  await assertRuns(await pulled('served'), 'IfNotPresent', 'served', FROM_HOST);
+test("a node gets such an image from the host under a local name, and from its registry under the registry's", async () => {
+  const served = await pulled('served');
+  await docker('tag', served, 'mine:1');
+  await assertRuns('mine:1', 'IfNotPresent', 'served', FROM_HOST);
+  await assertRuns(served, 'IfNotPresent', 'served', FROM_REGISTRY);
   const pinned = `${REGISTRY}/pinned@${await publish('pinned', 'pinned')}`;
   await docker('pull', pinned);
-  await assertRuns(pinned, 'Always', 'pinned', FROM_HOST);
+  await assertRuns(pinned, 'Always', 'pinned', FROM_REGISTRY);
 });
 
 test('Always runs what was last pushed, even if the image has since been built locally', async () => {
