@@ -121,7 +121,7 @@ export const dashboard: ComponentOptions<typeof flags> = {
   },
 };
 
-/** Only the installed package has this file, and only it puts kubelab on the PATH. */
+/** Only the installed package puts kubelab on the PATH. As in the launcher, a lock file shows a checkout. */
 function hostLauncher(): string {
-  return pathExists(resolve(import.meta.dirname, '../../../dist/kubelab.js')) ? 'kubelab' : './kubelab';
+  return pathExists(resolve(import.meta.dirname, '../../../package-lock.json')) ? './kubelab' : 'kubelab';
 }
