@@ -160,7 +160,12 @@ suite('the dashboard', {
         await delay(1500);
         const wide = await phone.evaluate<number>('document.documentElement.scrollWidth');
         assert.ok(wide <= PHONE.width, `${hash} is ${wide} wide`);
-        assert.equal(await phone.locator('.main img, .main b:text-is("bold")').count(), 0, hash);
+        // The editor puts empty images of its own around control characters.
+        assert.equal(
+          await phone.locator('.main img:not(.cm-widgetBuffer), .main b:text-is("bold")').count(),
+          0,
+          hash,
+        );
         assert.notEqual(await phone.title(), '1');
       }
     } finally {
