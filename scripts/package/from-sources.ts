@@ -14,7 +14,9 @@ export function runFromSources(folder: string, program: string, source: string):
   const argv = process.argv.slice(2);
   const root = read('edited');
   const debug = JSON.parse(read('debug.json') || 'null') as DebugRequest | null;
-  const isDebugged = debug?.program === program && argv.some((word) => word.includes(debug.word));
+  // A static pod has kubeadm's flags, so only the path of its program names the member.
+  const words = [process.argv0, ...argv];
+  const isDebugged = debug?.program === program && words.some((word) => word.includes(debug.word));
   if (root === undefined && !isDebugged) return false;
 
   if (isDebugged) {

@@ -6,7 +6,7 @@ const probes = { hollow: { ok: true, why: '' }, netns: await probeNetns(), docke
 const LABS = [
   ['hollow', '--light', '--nodes', '3'],
   ['netns'],
-  ['netns', '--control-plane', 'pods', '--apiservers', '1', '--nodes', '3'],
+  ['netns', '--control-plane', 'pods', '--apiservers', '1', '--nodes', '2'],
   ['docker', '--apiservers', '1'],
 ] as const;
 

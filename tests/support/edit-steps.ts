@@ -110,7 +110,7 @@ export function editSteps(flags: readonly string[]): void {
 
   test('restart and start fail with the file and line of a typo, and status shows the crash loop', async () => {
     const text = lab.read(PLUGIN);
-    const place = new RegExp(`SyntaxError.*\\(${PLUGIN}:${text.split('\n').length}\\)`);
+    const place = new RegExp(`Unexpected token.*\\(${PLUGIN}:${text.split('\n').length}\\)`);
     lab.write(PLUGIN, `${text}const x = {;\n`);
 
     const { code, stderr } = await lab.kubelab(['restart', 'scheduler']);
