@@ -38,13 +38,14 @@ export const NODE_STATE: readonly string[] = [
   ...below('/root', '.kube .ssh'),
   ...below('/usr', 'lib/modules src'),
   ...below('/var', 'lock log run'),
+  ...below('/var/cache', 'apt debconf ldconfig'),
   ...below('/var/lib', 'apt calico cilium cni containerd containers docker dpkg etcd systemd weave'),
   ...below('/var/lib', 'kubelab kubelab-volumes kubelet shared-volumes'),
 ];
 /** The folders of the operating system. */
-const SYSTEM = below('', 'bin etc lib lib32 lib64 libx32 nix sbin snap usr var/cache var/spool');
+const SYSTEM = below('', 'bin etc lib lib32 lib64 libx32 nix sbin snap usr');
 /** These contain too much of the node to be told apart from it. */
-const WHOLE_NODE = new Set(['/', '/var', '/var/lib', ...SYSTEM]);
+const WHOLE_NODE = new Set(['/', '/var', '/var/cache', '/var/lib', ...SYSTEM]);
 
 function below(parent: string, names: string): string[] {
   return names.split(' ').map((name) => `${parent}/${name}`);

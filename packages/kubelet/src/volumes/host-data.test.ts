@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { hostPathKind } from '@kubelab/api/node-data';
 import type { PodObject } from '../core/types.ts';
 import { namesIn } from '../files.ts';
 import { HostData, isOnRoot } from './host-data.ts';
@@ -46,4 +47,9 @@ test('a path is recorded once, when a pod can first write to it, unless it is pa
   await use('writer', path);
   assert.deepEqual(await records(), [{ path, before: ['older'] }]);
   assert.deepEqual(await namesIn(join(root, 'pods')), ['reader', 'writer']);
+});
+
+test("an application's cache and spool folders are data, but the package manager's are not", () => {
+  const paths = ['/var/cache/shop', '/var/spool/mail', '/var/cache', '/var/cache/apt/archives'];
+  assert.deepEqual(paths.map(hostPathKind), ['data', 'data', 'node', 'node']);
 });
