@@ -7,9 +7,10 @@ import { longTest, test } from '@kubelab/component-base/testing';
 import { installNodeAndNpm, MACHINE_PATH, writeFreshClone } from '../support/clone.ts';
 import { execute, must, ROOT, TestLab } from '../support/lab.ts';
 
-/** The first release of Node.js 26, and the latest one with the next version of npm. */
+/** The first release of Node.js 26, and the latest one with the previous and the next version of npm. */
 const VERSIONS = [
   ['26.0.0', '11.12.1', test],
+  ['26.15.1', '10.9.0', longTest],
   ['26.15.1', '12.2.3', longTest],
 ] as const;
 
