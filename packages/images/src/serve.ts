@@ -19,7 +19,8 @@ interface Copy {
   readonly contents?: string | undefined;
   /** The ID of the host's image over which this copy takes precedence. */
   readonly overrides?: string | undefined;
-  open(): Promise<Readable>;
+  /** The archive may use this compression for its layers. */
+  open(compression: 'zstd' | 'plain'): Promise<Readable>;
   isFromRegistry?(): Promise<boolean>;
 }
 
@@ -32,6 +33,7 @@ const TOOLBOX: Copy = { id: 'any', source: "kubelab's built-in toolbox", open: o
 /**
  * Serves images to nodes. `GET /v1/images/inspect?name=` returns `{id, source, architecture, digests, contents}`, `origin`
  * returns `{isFromRegistry}`, and `save` returns a `docker save` archive. All return 404 for an unknown image.
+ * With `&accept=zstd`, the archive's layers may be compressed in that format.
  * IMG-1: only nodes (`system:node:…`) are served.
  *
  * The host's container engine has the latest build of an image, unless an archive was loaded since. The
@@ -58,7 +60,7 @@ export function serveImages(store: ImageStore, cache?: CacheOptions) {
 
       const copy = await (url.searchParams.get('scope') === 'loaded' ? loadedCopy(name) : bestCopy(name));
       if (copy === undefined) response.writeHead(404).end();
-      else await respond(url.pathname, copy, response);
+      else await respond(url, copy, response);
     } catch (error) {
       if (response.headersSent) throw error;
       response.writeHead(500).end(errorMessage(error));
@@ -92,10 +94,10 @@ export function serveImages(store: ImageStore, cache?: CacheOptions) {
   }
 }
 
-async function respond(path: string, copy: Copy, response: ServerResponse): Promise<void> {
+async function respond(url: URL, copy: Copy, response: ServerResponse): Promise<void> {
   const send = (body: object) =>
     void response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(body));
-  switch (path) {
+  switch (url.pathname) {
     case '/v1/images/inspect':
       return send({
         id: copy.id,
@@ -108,7 +110,7 @@ async function respond(path: string, copy: Copy, response: ServerResponse): Prom
       return send({ isFromRegistry: (await copy.isFromRegistry?.()) ?? false });
     case '/v1/images/save':
       return pipeline(
-        await copy.open(),
+        await copy.open(url.searchParams.get('accept') === 'zstd' ? 'zstd' : 'plain'),
         freeChunks,
         response.writeHead(200, { 'content-type': 'application/x-tar' }),
       );

@@ -1,143 +1,116 @@
-import { createHash } from 'node:crypto';
-import { createReadStream, existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+/** Builds the toolbox image on demand, so that it uses no space in the lab's folder or its backups. */
+import { createHash, hash } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
+import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
+import { collectGarbage } from '@kubelab/component-base/collect-garbage';
+import { freeChunks } from '@kubelab/component-base/free-chunks';
 import { imageConfig } from '@kubelab/lab/images';
-import { failingWith, findProgram, NOT_INSTALLED, run } from '@kubelab/lab/processes';
-import { type Pack, pack } from 'tar-stream';
-import { type StrippedProgram, strippedProgram } from './stripped-program.ts';
-import { APPLETS_PROGRAM, wgetFiles } from './wget-timeout.ts';
+import { CHUNK_BYTES, mtime, packed, toolboxLayer } from './toolbox-layer.ts';
 
 /**
- * The registry in this name is `localhost`. If the lab's image server is down, a node therefore cannot pull an untrusted image of the same
- * name from elsewhere.
+ * The registry in this name is `localhost`. If the lab's image server is down, a node therefore cannot pull
+ * an untrusted image of the same name from elsewhere.
  */
 export const TOOLBOX_IMAGE = 'localhost/kubelab-toolbox:1';
 
-/** These programs are used if the machine has no BusyBox, so that a user can still look around in a pod. */
-const BASIC_PROGRAMS = ['sh', 'cat', 'env', 'ls', 'sleep'];
-/** Before version 2.34, glibc loads these libraries when it first resolves a name, so `ldd` does not list them. */
-const RESOLVER_LIBRARIES = ['libnss_dns.so.2', 'libnss_files.so.2', 'libresolv.so.2'];
-const TEXTS = {
-  'etc/passwd': 'root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/sh\n',
-  'etc/group': 'root:x:0:\nnogroup:x:65534:\n',
-  'etc/nsswitch.conf': 'hosts: files dns\n',
-};
-const TAR_BLOCK = 512;
-const CHUNK_BYTES = 1 << 20;
-/** All entries have the same timestamp, so that the image is reproducible. */
-const mtime = new Date(0);
+const OCI = 'application/vnd.oci.image';
+/** Nodes usually ask within moments of each other, and then share one build. */
+const KEEP_MS = 5000;
+/** This level is as fast as level 1 for Node.js, and reduces it to a third. */
+const ZSTD_LEVEL = 2;
 
-interface Contents {
-  /** The files to copy from this machine, keyed by their paths in the image. */
-  readonly files: ReadonlyMap<string, StrippedProgram & { readonly path: string }>;
-  /** Programs that are generated or modified instead of being copied from the machine, keyed by their paths in the image. */
-  readonly generated: ReadonlyMap<string, Buffer>;
-  /** The names of the BusyBox applets. */
-  readonly applets: readonly string[];
-  readonly libraryFolders: readonly string[];
+interface Descriptor {
+  readonly digest: string;
+  readonly size: number;
 }
 
+interface Build {
+  readonly config: string;
+  readonly plain: Descriptor;
+  readonly zstd: Descriptor;
+  /** The compressed layer. */
+  readonly chunks: readonly Buffer[];
+}
+
+let recentBuild: Promise<Build> | undefined;
+
 /**
- * Returns the toolbox image as a `docker save` archive. It contains this process's Node.js binary, and BusyBox or a few basic programs. The
- * archive is streamed from this machine's files, so it uses no space in the lab's folder or its backups.
+ * Returns the image as an archive that is both an OCI layout and the output of `docker save`. A compressed
+ * layer is much faster to import, but Docker accepts zstd only since version 23.
  */
-export async function openToolbox(): Promise<Readable> {
-  const contents = await findContents();
-  const size = await layerSize(contents);
+export async function openToolbox(compression: 'zstd' | 'plain' = 'plain'): Promise<Readable> {
+  recentBuild ??= build().finally(() => setTimeout(forgetBuild, KEEP_MS).unref());
+  const { config, chunks, [compression]: layer } = await recentBuild;
+
+  const manifest = JSON.stringify({
+    schemaVersion: 2,
+    mediaType: `${OCI}.manifest.v1+json`,
+    config: { mediaType: `${OCI}.config.v1+json`, ...describe(config) },
+    layers: [{ mediaType: `${OCI}.layer.v1.tar${compression === 'zstd' ? '+zstd' : ''}`, ...layer }],
+  });
+  const annotations = { 'io.containerd.image.name': TOOLBOX_IMAGE };
+  const texts = {
+    [pathOf(describe(config))]: config,
+    [pathOf(describe(manifest))]: manifest,
+    'oci-layout': JSON.stringify({ imageLayoutVersion: '1.0.0' }),
+    'index.json': JSON.stringify({
+      schemaVersion: 2,
+      manifests: [{ mediaType: `${OCI}.manifest.v1+json`, ...describe(manifest), annotations }],
+    }),
+    'manifest.json': JSON.stringify([
+      { Config: pathOf(describe(config)), RepoTags: [TOOLBOX_IMAGE], Layers: [pathOf(layer)] },
+    ]),
+  };
+
   return packed(async (archive) => {
-    const hash = createHash('sha256');
-    const layer = layerOf(contents).on('data', (chunk: Buffer) => hash.update(chunk));
-    await pipeline(layer, archive.entry({ name: 'layer.tar', size, mtime }));
-    const config = imageConfig(hash.digest('hex'), {
-      Env: ['PATH=/bin', `LD_LIBRARY_PATH=${contents.libraryFolders.join(':')}`],
-      Cmd: ['sh'],
-    });
-    archive.entry({ name: `${config.digest}.json`, mtime }, config.text);
-    const manifest = [{ Config: `${config.digest}.json`, RepoTags: [TOOLBOX_IMAGE], Layers: ['layer.tar'] }];
-    archive.entry({ name: 'manifest.json', mtime }, JSON.stringify(manifest));
+    const entry = archive.entry({ name: pathOf(layer), size: layer.size, mtime });
+    if (compression === 'zstd') await pipeline(Readable.from(chunks), entry);
+    else await pipeline(Readable.from(chunks), createZstdDecompress({ chunkSize: CHUNK_BYTES }), entry);
+    for (const [name, text] of Object.entries(texts)) archive.entry({ name, mtime }, text);
   });
 }
 
-/** Returns the layer's size, which the archive needs before its content, without reading the files. */
-async function layerSize(contents: Contents): Promise<number> {
-  const files = [...contents.files];
-  const empty = new Map(files.map(([name, file]) => [name, { ...file, head: Buffer.alloc(0), size: 0 }]));
-  const { length } = await buffer(layerOf({ ...contents, files: empty }));
-  return files.reduce((sum, [, { size }]) => sum + Math.ceil(size / TAR_BLOCK) * TAR_BLOCK, length);
+async function build(): Promise<Build> {
+  const { layer, env } = await toolboxLayer();
+  const [plain, zstd] = [measuring(), measuring()];
+  const params = { [constants.ZSTD_c_compressionLevel]: ZSTD_LEVEL };
+  const compress = createZstdCompress({ chunkSize: CHUNK_BYTES, params });
+  const chunks = await pipeline(layer, freeChunks, plain.step, compress, zstd.step, (all) =>
+    Array.fromAsync(all),
+  );
+
+  const uncompressed = plain.finish();
+  const { text } = imageConfig(uncompressed.digest.replace('sha256:', ''), { Env: env, Cmd: ['sh'] });
+  return { config: text, plain: uncompressed, zstd: zstd.finish(), chunks };
 }
 
-async function findContents(): Promise<Contents> {
-  const busybox = await findProgram('busybox');
-  const programs = new Map([['bin/node', process.execPath]]);
-  for (const name of busybox === undefined ? BASIC_PROGRAMS : ['busybox']) {
-    const path = await findProgram(name);
-    if (path !== undefined) programs.set(`bin/${name}`, path);
-  }
-  const linked = (await Promise.all([...programs.values()].map(librariesOf))).flat();
-  const libraryFolders = [...new Set(linked.map((path) => dirname(path)))];
-  const resolvers = libraryFolders.flatMap((folder) => RESOLVER_LIBRARIES.map((name) => join(folder, name)));
-  const libraries = [...linked, ...resolvers.filter((path) => existsSync(path))];
-  const listed = busybox === undefined ? '' : await run([busybox, '--list']);
-  const applets = listed.split('\n').filter(Boolean);
-  const generated = busybox === undefined ? new Map<string, Buffer>() : await wgetFiles(busybox, applets);
-  const files = [...programs, ...libraries.map((path) => [path.slice(1), path] as const)].map(
-    async ([name, path]) => [name, { path, ...(await strippedProgram(path)) }] as const,
-  );
+/** An idle process might otherwise keep the layer's 45 MB for a long time. */
+function forgetBuild(): void {
+  recentBuild = undefined;
+  collectGarbage({ type: 'major' });
+}
+
+/** Returns a step for `pipeline`, and a function that describes the bytes that have passed through it. */
+function measuring() {
+  const sum = createHash('sha256');
+  let size = 0;
   return {
-    files: new Map(await Promise.all(files)),
-    generated,
-    applets: applets.filter((name) => name !== 'busybox' && !generated.has(`bin/${name}`)),
-    libraryFolders,
+    async *step(this: void, chunks: AsyncIterable<Buffer>) {
+      for await (const chunk of chunks) {
+        sum.update(chunk);
+        size += chunk.length;
+        yield chunk;
+      }
+    },
+    finish: (): Descriptor => ({ digest: `sha256:${sum.digest('hex')}`, size }),
   };
 }
 
-/** Returns the shared libraries that a program needs. `ldd` fails for a statically linked program, so the result is then empty. */
-async function librariesOf(program: string): Promise<string[]> {
-  const lines =
-    (await run(['ldd', program]).catch(
-      failingWith(NOT_INSTALLED, /not a (valid )?dynamic|^exit 1$|exited with unknown/i),
-    )) ?? '';
-  // With musl and newer versions of glibc, `ldd` prints the dynamic loader as "path => path". Programs look for the loader at the first
-  // path.
-  return [...lines.matchAll(/(?<=^\s*|=> )\/.*?(?= => | \(0x)/gm)].map(([path]) => join(path));
+function describe(text: string): Descriptor {
+  return { digest: `sha256:${hash('sha256', text)}`, size: Buffer.byteLength(text) };
 }
 
-function layerOf({ files, generated, applets }: Contents): Readable {
-  return packed(async (layer) => {
-    const folders = [...files.keys(), ...Object.keys(TEXTS)].flatMap(foldersAbove);
-    for (const name of new Set([...folders, 'root']))
-      layer.entry({ name, type: 'directory', mode: 0o755, mtime });
-    layer.entry({ name: 'tmp', type: 'directory', mode: 0o1777, mtime });
-    for (const [name, text] of Object.entries(TEXTS)) layer.entry({ name, mtime }, text);
-    for (const [name, bytes] of generated) layer.entry({ name, mode: 0o755, mtime }, bytes);
-    const linkname = generated.has(`bin/${APPLETS_PROGRAM}`) ? APPLETS_PROGRAM : 'busybox';
-    for (const name of applets) layer.entry({ name: `bin/${name}`, type: 'symlink', linkname, mtime });
-    for (const [name, { path, head, size }] of files) {
-      const rest = { start: head.length, end: size - 1, highWaterMark: CHUNK_BYTES };
-      const chunks = async function* () {
-        yield head;
-        if (size > head.length) yield* createReadStream(path, rest);
-      };
-      await pipeline(chunks, layer.entry({ name, size, mode: 0o755, mtime }));
-    }
-  });
-}
-
-/** `usr/lib/libc.so` → `usr`, `usr/lib` */
-function foldersAbove(path: string): string[] {
-  const folder = dirname(path);
-  return folder === '.' ? [] : [...foldersAbove(folder), folder];
-}
-
-/** Returns a tar stream that `fill` writes while it is read. If `fill` fails, the stream emits the error. */
-function packed(fill: (tar: Pack) => Promise<void>): Readable {
-  const tar = pack();
-  fill(tar).then(
-    () => tar.finalize(),
-    (error: unknown) => tar.destroy(error as Error),
-  );
-  return Readable.from(tar, { objectMode: false });
+function pathOf({ digest }: Descriptor): string {
+  return `blobs/${digest.replace(':', '/')}`;
 }
