@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { COMPOSE_KUBELAB, commandFor } from './commands.ts';
+import { COMPOSE_KUBELAB, commandFor, commandsFor } from './commands.ts';
 
 test('a command names its lab, unless that is the default one', () => {
   const shop = { lab: 'shop', launcher: './kubelab' };
@@ -21,4 +21,22 @@ test('under Compose, a command runs in a container', () => {
     commandFor(compose, "kubectl apply -f - <<'EOF'\na: b\nEOF"),
     "docker compose run --rm -T kubectl apply -f - <<'EOF'\na: b\nEOF",
   );
+});
+
+test('every command of a pipeline or a list acts on the lab, and quoted text stays as it is', () => {
+  const shop = { lab: 'shop', launcher: 'kubelab' };
+  assert.equal(
+    commandsFor(shop, 'kubectl get a -o json | kubectl replace --force -f - && kubelab status'),
+    'kubelab kubectl --name shop get a -o json | kubelab kubectl --name shop replace --force -f - && kubelab status --name shop',
+  );
+  assert.equal(
+    commandsFor({ lab: 'lab', launcher: COMPOSE_KUBELAB }, `echo '{"a":"b"}' | kubectl create -f -`),
+    `echo '{"a":"b"}' | docker compose run --rm -T kubectl create -f -`,
+  );
+
+  for (const command of [
+    `kubectl exec a -- sh -c 'echo it'\\''s | kubectl x' "a && kubectl y"`,
+    "kubectl apply -f - <<'EOF'\na: b | kubectl x\nEOF",
+  ])
+    assert.equal(commandsFor(shop, command), commandFor(shop, command));
 });

@@ -29,3 +29,23 @@ export function commandFor({ lab, launcher }: CommandTarget, command: string): s
   if (program === 'kubectl') return `${launcher} kubectl${name}${rest}`;
   return launcher + rest.replace(/(?= -- )|$/, name);
 }
+
+/** Matches quoted text, an escaped character, a here-document, or an operator between two commands. */
+const SHELL_TOKEN = /'[^']*'|"(?:\\.|[^"\\])*"|\\.|<<.*| (\||&&) /gs;
+
+/** Like `commandFor`, for each command of a line that joins several with `|` or `&&`. */
+export function commandsFor(target: CommandTarget, line: string): string {
+  const operators = [...line.matchAll(SHELL_TOKEN)].filter(([, operator]) => operator !== undefined);
+  return [undefined, ...operators]
+    .map((before, index) => {
+      const after = operators[index];
+      const command = commandFor(target, line.slice(before && before.index + before[0].length, after?.index));
+      // Compose cannot allocate a terminal inside a pipeline.
+      const isPiped = before?.[1] === '|' || after?.[1] === '|';
+      return (
+        (isPiped ? command.replace(new RegExp(`^${COMPOSE_RUN}(?! -T)`), '$& -T') : command) +
+        (after?.[0] ?? '')
+      );
+    })
+    .join('');
+}

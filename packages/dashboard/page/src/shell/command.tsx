@@ -1,5 +1,5 @@
 import { shellQuote } from '@kubelab/component-base/shell-quote';
-import { commandFor } from '@kubelab/ui-common/commands';
+import { commandsFor } from '@kubelab/ui-common/commands';
 import { useRef, useState } from 'preact/hooks';
 import { session } from '../api/session.ts';
 import { Button } from './button.tsx';
@@ -9,9 +9,9 @@ export function commandLine(...words: readonly (string | undefined | false)[]): 
   return words.flatMap((word) => (typeof word === 'string' ? [shellQuote(word)] : [])).join(' ');
 }
 
-/** Rewrites a command line that begins with `kubectl` or `kubelab`, so that it works for this lab. */
+/** Rewrites the `kubectl` and `kubelab` commands of a command line, so that they work for this lab. */
 export function forThisLab(command: string): string {
-  return commandFor(session.value, command);
+  return commandsFor(session.value, command);
 }
 
 /** Shows a command, such as `kubectl cordon node-1`, as it works for this lab, with a button that copies it. */
