@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { parseYaml } from '@kubelab/api/yaml';
 import * as fc from 'fast-check';
 import { changedRanges } from './changed-ranges.ts';
 import { fieldChanges } from './field-changes.ts';
 import { fieldsAt } from './field-schema.ts';
 import { problemsOf } from './line-of-field.ts';
 import { readManifest } from './manifest.ts';
+import { mergeEdit } from './merge-edit.ts';
 import { cursorAt } from './yaml-cursor.ts';
 import { syntaxProblems, toYaml } from './yaml-text.ts';
 
@@ -60,6 +62,15 @@ suite('errors in YAML', () => {
 });
 
 suite('manifests', () => {
+  test('text that only resembles a number reaches the API server as text', () => {
+    const text = `${POD}    args: [ls, ., e1, -E5, 1e3, .5]\n`;
+    const created = toYaml(readManifest(text).objects[0]?.value);
+    const edited = mergeEdit({ base: POD, mine: text, theirs: POD })?.text ?? '';
+
+    for (const body of [created, edited])
+      assert.match(JSON.stringify(parseYaml(body).value), /"args":\["ls",".","e1","-E5",1000,0.5\]/);
+  });
+
   test('empty documents are skipped, a List is opened, and the fields of the server are left out', () => {
     const list =
       'kind: List\nitems:\n- apiVersion: v1\n  kind: Secret\n  metadata: {name: b, uid: u}\n  n1: 9007199254740993\n';

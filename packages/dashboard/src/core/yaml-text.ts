@@ -19,6 +19,10 @@ export function readDocuments(text: string): Document[] {
       Scalar(_, node) {
         if (typeof node.value === 'bigint' && Number.isSafeInteger(Number(node.value)))
           node.value = Number(node.value);
+
+        // The library reads `.` and `e1` as NaN, but for kubectl they are text.
+        if (Number.isNaN(node.value) && !/^\.nan$/i.test(node.source ?? ''))
+          [node.value, node.type] = [node.source, 'QUOTE_DOUBLE'];
       },
     });
   return documents;
