@@ -4,10 +4,11 @@ import { containersOf, defaultContainerOf } from './containers.ts';
 import { lineCountOf, type LogLine, LogReader, withLines } from './log-lines.ts';
 
 const at = (nanoseconds: number) => `2026-01-01T00:00:00.${String(nanoseconds).padStart(9, '0')}Z`;
+const now = () => Date.parse('2026-01-01T00:00:01Z');
 const texts = (lines: readonly LogLine[]) => lines.map(({ text }) => text);
 
 test('a resumed log repeats no line and loses none, even if their times are equal', () => {
-  const reader = new LogReader('pod/app');
+  const reader = new LogReader('pod/app', now);
   assert.deepEqual(texts(reader.read(`${at(1)} a\n${at(2)} b\n${at(2)} cut o`)), ['a', 'b']);
   assert.deepEqual(reader.end(false), []);
 
@@ -17,10 +18,18 @@ test('a resumed log repeats no line and loses none, even if their times are equa
 });
 
 test("an unfinished line is separated from the next line's time, and a program's own times stay", () => {
-  const lines = new LogReader('pod/app').read(
+  const lines = new LogReader('pod/app', now).read(
     `${at(5)} wait${at(6)} error\nthe rest\n${at(7)} at ${at(4)} ok\n`,
   );
   assert.deepEqual(texts(lines), ['wait', 'error', 'the rest', `at ${at(4)} ok`]);
+});
+
+test('a future time that a program prints does not stop its log', () => {
+  const reader = new LogReader('pod/app', now);
+  const text = 'expires=2026-06-01T00:00:00.123456789Z user=a';
+  const first = [...reader.read(`${at(1)} ${text}\n`), ...reader.end(true)];
+
+  assert.deepEqual(texts([...first, ...reader.read(`${at(1)} ${text}\n${at(2)} next\n`)]), [text, 'next']);
 });
 
 test('the lines of several containers are merged by time, and full blocks are kept as they are', () => {

@@ -23,6 +23,7 @@ const BLOCK_LINES = 250;
 /** Reads one container's log over several requests, each of which starts at the time of the last line. */
 export class LogReader {
   readonly #source: string;
+  readonly #nowMs: () => number;
   #rest = '';
   /** The time of the last line. */
   time = '';
@@ -31,8 +32,9 @@ export class LogReader {
   /** The number of those lines that the current request has yet to repeat, or -1 once it has new lines. */
   #repeatCount = -1;
 
-  constructor(source: string) {
+  constructor(source: string, nowMs: () => number) {
     this.#source = source;
+    this.#nowMs = nowMs;
   }
 
   read(text: string): LogLine[] {
@@ -59,8 +61,10 @@ export class LogReader {
     const text = raw.slice(stamp.length);
 
     // A line without a newline is joined to the next one. A time that the program itself printed is earlier
-    // than the line's, which tells the two apart.
-    const joined = text.includes('Z ') && text.matchAll(INNER_STAMP).find(([inner]) => inner >= time);
+    // than the line's or in the future, which tells the two apart.
+    const isOfNextLine = ([inner]: RegExpExecArray) =>
+      inner >= time && Date.parse(inner.trim()) <= this.#nowMs();
+    const joined = text.includes('Z ') && text.matchAll(INNER_STAMP).find(isOfNextLine);
     if (joined && joined.index > 0 && time !== '')
       return [...this.#take(time, text.slice(0, joined.index)), ...this.#linesOf(text.slice(joined.index))];
     return this.#take(time, text);

@@ -64,7 +64,7 @@ export class LogSession {
     const { namespace, tailLines, isPrevious } = this.#options;
     const [pod, container] = id.split('/');
     const path = `/api/v1/namespaces/${namespace}/pods/${pod}/log?container=${container}&timestamps=true`;
-    const reader = new LogReader(id);
+    const reader = new LogReader(id, Date.now);
     let isFollowing = false;
     let count = 0;
     const take = (lines: LogLine[]) => {
