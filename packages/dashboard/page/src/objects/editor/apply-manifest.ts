@@ -6,6 +6,7 @@ import { problemsOf } from '../../../../src/core/line-of-field.ts';
 import { type ManifestObject, readManifest } from '../../../../src/core/manifest.ts';
 import { type TextProblem, toYaml } from '../../../../src/core/yaml-text.ts';
 import { ApiError, asApiError, askText } from '../../api/http.ts';
+import { can } from '../../api/use-can.ts';
 import { collectionPath, objectPath, readKinds } from '../kinds.ts';
 import type { Target } from '../target.ts';
 import { readText, valueOf, YAML } from './save-edit.ts';
@@ -85,8 +86,8 @@ export function updatesOf(steps: readonly Step[]): string {
 
 async function send(object: ManifestObject, target: Target, planned: Step | 'dry run'): Promise<Step> {
   const { kind, namespace, name } = target;
-  const isNamed = name !== '';
-  const before = isNamed ? await readIfExists(objectPath(kind, namespace, name)) : undefined;
+  const isApplied = name !== '' && (await mayApply(target));
+  const before = isApplied ? await readIfExists(objectPath(kind, namespace, name)) : undefined;
   const uid = fieldOf(fieldOf(before, 'metadata'), 'uid');
   if (planned !== 'dry run' && uid !== planned.uid)
     throw new Error('Another client has just created or deleted this object. Check the manifest again.');
@@ -96,7 +97,7 @@ async function send(object: ManifestObject, target: Target, planned: Step | 'dry
     ...object.value,
     metadata: { ...(object.value.metadata as object), namespace, uid },
   });
-  const answer = await (isNamed
+  const answer = await (isApplied
     ? askText(`/k8s${objectPath(kind, namespace, name)}?${query}&force=true`, {
         method: 'PATCH',
         type: 'application/apply-patch+yaml',
@@ -120,6 +121,14 @@ async function send(object: ManifestObject, target: Target, planned: Step | 'dry
     kind.subresources.includes('status') && /^status\b/.test(field);
   const changes = fieldChanges(before, after).filter((change) => !isStatus(change));
   return { object, target, effect: changes.length === 0 ? 'unchanged' : 'configured', changes, uid };
+}
+
+/** A user who may not read and patch an object can still create it. */
+async function mayApply({ kind: { group, resource }, namespace, name }: Target): Promise<boolean> {
+  const answers = await Promise.all(
+    ['get', 'patch'].map((verb) => can({ verb, group, resource, namespace, name })),
+  );
+  return answers.every(Boolean);
 }
 
 function readIfExists(path: string): Promise<unknown> {
