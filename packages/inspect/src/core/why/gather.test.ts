@@ -20,6 +20,7 @@ import {
   NODES,
   PODS,
   type Read,
+  type ReadText,
   SECRETS,
   SERVICES,
   SLICES,
@@ -38,7 +39,11 @@ function make(kind: Kind, name: string, fields: object = {}, metadata: object = 
 type Stored = ReturnType<typeof make>;
 
 /** Runs `why` on the first object, in a cluster that contains only these objects. The result starts with the outcome and cause. */
-async function ask(objects: readonly [Stored, ...Stored[]], forbidden?: Kind): Promise<string> {
+async function ask(
+  objects: readonly [Stored, ...Stored[]],
+  forbidden?: Kind,
+  readText?: ReadText,
+): Promise<string> {
   const read: Read = async <T>(path: string) => {
     const { pathname, searchParams } = new URL(path, 'https://api');
     const [, namespace, resource, name] =
@@ -61,7 +66,7 @@ async function ask(objects: readonly [Stored, ...Stored[]], forbidden?: Kind): P
   };
   const [{ kind, metadata }] = objects;
   const diagnosis = diagnose(
-    await gather(read, { ...kind, namespace: metadata.namespace, name: metadata.name }, NOW),
+    await gather(read, { ...kind, namespace: metadata.namespace, name: metadata.name }, NOW, readText),
   );
   return `${diagnosis.explanation?.cause ?? diagnosis.outcome}: ${renderDiagnosis(diagnosis)}`;
 }
@@ -480,6 +485,16 @@ suite('an Ingress of the class nginx', () => {
       /^healthy: .*note: .*has no effect/s,
     );
     assert.match(await ask([nginx({ 'auth-type': 'digest' }), ...rest]), /^warning: .*answer 503/s);
+  });
+
+  test('is examined by a user who may not read the Secret in auth-secret', async () => {
+    const guarded = nginx({ 'auth-type': 'basic', 'auth-secret': 'users' });
+    const noLog = async () => undefined;
+    assert.match(
+      await ask([guarded, ingress[1]], SECRETS, noLog),
+      /^service: .*Service n\/web does not exist/s,
+    );
+    assert.match(await ask([guarded, ...rest], SECRETS, noLog), /^unknown: .*cannot read secrets/s);
   });
 
   test('is not blamed for the event about an annotation that has been corrected', async () => {

@@ -81,7 +81,8 @@ async function findNotices(ingress: Ingress, classes: readonly IngressClass[], l
   const conflicts = conflictsAmong(rivals ?? []).filter(
     (each) => each.ingress.metadata.uid === ingress.metadata.uid,
   );
-  return [...noticesOf(ingress), ...conflicts.map(conflictNotice), ...(await checkReferences(ingress, look))];
+  const references = (await look.optional(checkReferences(ingress, look))) ?? [];
+  return [...noticesOf(ingress), ...conflicts.map(conflictNotice), ...references];
 }
 
 async function checkReferences(ingress: Ingress, look: Lookup): Promise<Notice[]> {
