@@ -117,6 +117,28 @@ suite('WHY-2 advice that can destroy data', () => {
       );
   });
 
+  test("a volume's data is reported as lost only if a single node stores it", async () => {
+    const KEY = 'kubernetes.io/hostname';
+    const nodeIn = (name: string, status: string) =>
+      make(NODES, name, { status: { conditions: [{ type: 'Ready', status }] } }, { labels: { [KEY]: name } });
+    const [dead, alive] = [nodeIn('dead', 'Unknown'), nodeIn('alive', 'True')];
+    const limitedTo = (values: string[], source: object) => {
+      const nodeSelectorTerms = [{ matchExpressions: [{ key: KEY, operator: 'In', values }] }];
+      const claimRef = { namespace: 'n', name: 'data' };
+      const spec = { ...source, claimRef, nodeAffinity: { required: { nodeSelectorTerms } } };
+      return make(VOLUMES, 'v', { spec, status: bound });
+    };
+    const losses = async (one: Stored) => {
+      const answers = [ask([dead, alive, one]), ask([one, dead, alive]), ask([one, alive])];
+      return (await Promise.all(answers)).filter((answer) => /is lost|delete the claim/.test(answer)).length;
+    };
+
+    assert.equal(await losses(limitedTo(['dead'], { local: { path: '/data' } })), 3);
+    assert.equal(await losses(limitedTo(['dead'], { csi: { driver: 'shared.storage.kubelab.dev' } })), 0);
+    assert.equal(await losses(limitedTo(['dead'], { nfs: { server: 'files', path: '/' } })), 0);
+    assert.equal(await losses(limitedTo(['dead', 'alive'], { csi: { driver: 'replicated.test' } })), 0);
+  });
+
   test('the advice to recreate a pod lists the volumes whose data would be lost', async () => {
     const spec = { nodeName: 'node-1', containers: [], volumes: [{ name: 'cache', emptyDir: {} }] };
     assert.match(

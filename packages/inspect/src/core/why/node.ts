@@ -17,7 +17,7 @@ import {
   through,
   title,
 } from './facts.ts';
-import { LEASES, VOLUMES } from './kinds.ts';
+import { LEASES, NODES, VOLUMES } from './kinds.ts';
 import { hasExpired, whyNoHeartbeat } from './leases.ts';
 import { isBad } from './other.ts';
 import type { Rules } from './rules.ts';
@@ -57,7 +57,8 @@ export const nodeRules: Rules<Node, Related> = {
       return { lease, noProxy: await look.optional(whyNoProxy(name, look)) };
 
     const volumes = isSilent(node) ? await look.optional(look.cluster.list<PersistentVolume>(VOLUMES)) : [];
-    const claims = claimsTiedTo(node, volumes ?? []);
+    const nodes = volumes?.length ? await look.optional(look.cluster.list<Node>(NODES)) : undefined;
+    const claims = nodes === undefined ? [] : claimsTiedTo(node, volumes ?? [], nodes);
     return { lease, claims, blocked: await look.optional(whyNoHeartbeat(name, look)) };
   },
   explain(facts) {
@@ -100,15 +101,26 @@ export function isSilent(node: Node): boolean {
   return getCondition(node.status?.conditions, 'Ready')?.status === 'Unknown';
 }
 
-/** Returns the claims whose data exists only on this node. */
-export function claimsTiedTo(node: Node, volumes: readonly PersistentVolume[]): string[] {
+/** The node affinity of a network volume only limits where it is used, and says nothing about its data. */
+export function isStoredOnNodes({ spec }: PersistentVolume): boolean {
+  const { csi, nfs, iscsi, fc } = spec ?? {};
+  return csi?.driver !== 'shared.storage.kubelab.dev' && (nfs ?? iscsi ?? fc) === undefined;
+}
+
+/** Returns the claims whose data exists only on this node, and on none of the other `nodes`. */
+export function claimsTiedTo(
+  node: Node,
+  volumes: readonly PersistentVolume[],
+  nodes: readonly Node[],
+): string[] {
   // A volume that would also suit a node of another name, such as a zone's disk, is not tied to this one.
   const labels = Object.entries(node.metadata.labels ?? {}).filter(([, text]) => text !== node.metadata.name);
   const twin = { ...node, metadata: { ...node.metadata, name: '', labels: Object.fromEntries(labels) } };
-  return volumes.flatMap(({ spec, status }) => {
+  const others = [twin, ...nodes.filter(({ metadata }) => metadata.name !== node.metadata.name)];
+  return volumes.filter(isStoredOnNodes).flatMap(({ spec, status }) => {
     const required = spec?.nodeAffinity?.required;
     const suits = required && status?.phase === 'Bound' ? nodeSelectorMatcher(required) : undefined;
-    return suits?.(node) && !suits(twin) ? `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}` : [];
+    return suits?.(node) && !others.some(suits) ? `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}` : [];
   });
 }
 

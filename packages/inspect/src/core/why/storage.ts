@@ -41,7 +41,7 @@ import {
   waitThen,
 } from './facts.ts';
 import { NODES, PODS, STORAGE_CLASSES, VOLUMES } from './kinds.ts';
-import { claimsTiedTo, isSilent, lostNodeStep, whyNotReady } from './node.ts';
+import { claimsTiedTo, isSilent, isStoredOnNodes, lostNodeStep, whyNotReady } from './node.ts';
 import { inTrouble } from './pods.ts';
 import { type Known, type Rules, subjectOf } from './rules.ts';
 import { whyWorkloadLacksPods, workloadWith } from './workloads.ts';
@@ -364,14 +364,16 @@ export const volumeRules: Rules<PersistentVolume, { nodes: readonly Node[] }> = 
         'node',
         `${title(facts)} is tied to a node that does not exist.`,
         [`nodeAffinity: ${JSON.stringify(spec?.nodeAffinity?.required)}`],
-        advise`Add the node that its \`nodeAffinity\` selects.
-          A volume that you create for another node does not have its data.
-          ${lostNodeStep(undefined, status?.phase === 'Bound' ? [claim] : [])}`,
+        isStoredOnNodes(facts.object)
+          ? advise`Add the node that its \`nodeAffinity\` selects.
+              A volume that you create for another node does not have its data.
+              ${lostNodeStep(undefined, status?.phase === 'Bound' ? [claim] : [])}`
+          : 'Add a node that its `nodeAffinity` selects.',
       );
     const node = isStranded(facts) ? nodes?.[0] : undefined;
     const down = node && whyNotReady(node);
     if (node !== undefined && down !== undefined) {
-      const claims = isSilent(node) ? claimsTiedTo(node, [facts.object]) : [];
+      const claims = isSilent(node) ? claimsTiedTo(node, [facts.object], nodes ?? []) : [];
       const steps = claims.length === 0 ? down : advise`${down} ${lostNodeStep(node, claims)}`;
       const cause = { ...down, ...steps, culprit: subjectOf(NODES, node) };
       return through(`${title(facts)} is on a node that is down.`, cause);
