@@ -32,7 +32,7 @@ export async function askAuthServer(
   const url = URL.parse(text);
   // The client must not be able to change the URL's path with its Host header.
   if (url === null || !/^[\w.:[\]-]*$/.test(variables.http_host)) return undefined;
-  const server = serverAt(url, text, auth, route.options, deps.table());
+  const server = serverAt(url, text, auth, { options: route.options, host: variables.host }, deps.table());
   if (server === undefined) return undefined;
 
   const forBackend = Object.entries(headersFor(request, route, listener));
@@ -61,18 +61,18 @@ function serverAt(
   url: URL,
   text: string,
   auth: ExternalAuthentication,
-  options: RouteOptions,
+  { options, host: requested }: { readonly options: RouteOptions; readonly host: string },
   table: RouteTable,
 ): { targets: readonly Target[]; path: string; options: RouteOptions } | undefined {
   const { path, query } = splitUrl(text);
   const isTls = url.protocol === 'https:';
   const isOwn = [url.hostname, wildcardOf(url.hostname)].some((host) => table.hosts.has(host));
-  if (auth.targets !== undefined && !isOwn)
-    return {
-      targets: auth.targets,
-      path: path + query,
-      options: { ...options, protocol: isTls ? 'https' : 'http' },
-    };
+  const protocol = isTls ? 'https' : 'http';
+  const targets = auth.targets[protocol];
+  if (targets !== undefined && !isOwn)
+    return { targets, path: path + query, options: { ...options, protocol } };
+  // For another host, a rule without a host or the default backend would answer, and so admit the request.
+  if (!isOwn && url.hostname !== requested) return undefined;
 
   const route = chooseRoute(table, { ...factsOfUrl(url), path });
   const { access, redirect, redirectsToTls } = route?.options ?? {};

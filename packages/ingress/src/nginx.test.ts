@@ -394,6 +394,25 @@ suite('authentication', () => {
     ['127.0.0.1/', 500],
     ['c.test/', 500, { host: 'open.test/x?' }],
   );
+  check(
+    'a rule without a host never answers in place of the server in auth-url',
+    [
+      ingress('a.test/ blue', asking('$scheme://login.n.svc.cluster.local/check')),
+      ingress('b.test/ blue', asking('http://login.n.svc.cluster.local$is_args$args')),
+      ingress('c.test/ blue', asking('http://login.$host/check')),
+      ingress('/ green'),
+    ],
+    ['a.test/', 401],
+    ['a.test/', { 'got-x-user': 'ann' }, { cookie: 'as=ann' }],
+    ['b.test/?x', 401],
+    ['c.test/', 500],
+  );
+  check(
+    'an auth-url with $host may lead to a rule without a host',
+    [ingress('/ blue', asking('http://$host/oauth2/auth')), ingress('/oauth2 login')],
+    ['127.0.0.1/', 401],
+    ['127.0.0.1/', { 'got-x-user': 'ann' }, { cookie: 'as=ann' }],
+  );
 });
 
 suite('headers and bodies', () => {

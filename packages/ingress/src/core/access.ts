@@ -70,12 +70,15 @@ function externalOf({ metadata }: AnyIngress, sources: ServiceSources): External
   const url = value(annotations, 'auth-url');
   if (url === undefined) return undefined;
 
-  const server = authServerOf(annotations);
+  const targetsFor = (scheme: string) => {
+    const server = authServerOf(annotations, scheme);
+    return server && targetsAt(sources, server.host, server.port);
+  };
   const signIn = value(annotations, 'auth-signin');
   const back = 'rd=$scheme://$http_host$escaped_request_uri';
   return {
     url,
-    targets: server && targetsAt(sources, server.host, server.port),
+    targets: { http: targetsFor('http'), https: targetsFor('https') },
     signIn:
       signIn === undefined || /[?&]rd=[^&]/.test(signIn)
         ? signIn

@@ -144,8 +144,8 @@ export interface BasicAuthentication {
 /** A server that is asked whether to admit each request. The URLs may contain variables. */
 export interface ExternalAuthentication {
   readonly url: string;
-  /** Undefined if the URL's host depends on the request. */
-  readonly targets: readonly Target[] | undefined;
+  /** The endpoints for each value of `$scheme`. Undefined if the URL's host depends on the request. */
+  readonly targets: Readonly<Record<'http' | 'https', readonly Target[] | undefined>>;
   /** Where a client is redirected to if the server responds with 401. */
   readonly signIn: string | undefined;
   /** The headers of the server's response that the backend gets, in lower case. */

@@ -63,10 +63,13 @@ export function expand(text: string, variables: Partial<Variables>): string {
   return text.replace(VARIABLE, (all, name: keyof Variables) => variables[name] ?? all);
 }
 
-/** Returns the server that `auth-url` names, or undefined if that depends on the request. */
-export function authServerOf(annotations: Annotations): { host: string; port: number } | undefined {
+/** Returns the server that `auth-url` names for this scheme, or undefined if its host is a variable. */
+export function authServerOf(
+  annotations: Annotations,
+  scheme = 'http',
+): { host: string; port: number } | undefined {
   const text = value(annotations, 'auth-url') ?? '';
-  const url = attempt(() => new URL(expand(text, { request_uri: '/', uri: '/' })));
+  const url = attempt(() => new URL(expand(text, { scheme, request_uri: '/', uri: '/', is_args: '?' })));
   if (url === undefined || url.host.includes('$')) return undefined;
   return { host: url.hostname, port: Number(url.port || (url.protocol === 'https:' ? 443 : 80)) };
 }
