@@ -7,6 +7,7 @@ import type { BlockDevices } from './block-devices.ts';
 import { type BoundClaim, boundClaim, unservedSource, unusableClaim } from './claims.ts';
 import { type DriverVolumes, missingDriver } from './driver-volumes.ts';
 import { growVolume } from './grow-volume.ts';
+import type { HostData } from './host-data.ts';
 import { type HostPathGuard, setUpHostPath } from './host-path.ts';
 import type { LabVolumes } from './lab-volumes.ts';
 import { expandFileSystem, LocalDevices } from './local-devices.ts';
@@ -37,6 +38,12 @@ export interface ClaimedVolumesOptions extends Pick<KubeletContext, 'client' | '
   readonly replaceHostPath?: ((uid: string, volume: string) => Promise<string>) | undefined;
 }
 
+interface ClaimUse {
+  readonly wasMounted: boolean;
+  /** Absent if the volume is only refreshed. */
+  readonly hostData: HostData | undefined;
+}
+
 const GROUP_ANNOTATION = 'pv.beta.kubernetes.io/gid';
 
 /** Sets up a volume that a pod uses through a PersistentVolumeClaim. Returns its path on the node: a folder, or a device. */
@@ -44,13 +51,13 @@ export async function setUpClaimedVolume(
   options: ClaimedVolumesOptions,
   pod: PodObject,
   wanted: VolumeSpec,
-  { claimName, wasMounted }: { readonly claimName: string; readonly wasMounted: boolean },
+  { claimName, wasMounted, hostData }: ClaimUse & { readonly claimName: string },
 ): Promise<PreparedVolume> {
   const bound = await boundClaim(options.client, pod, wanted, claimName);
   if (!wasMounted) checkAffinity(bound.volume, options.node?.());
   const group = bound.volume.metadata.annotations?.[GROUP_ANNOTATION]?.match(/^\d+$/)?.[0];
   return {
-    ...(await setUpSource(options, pod, wanted, { bound, wasMounted })),
+    ...(await setUpSource(options, pod, wanted, { bound, wasMounted, hostData })),
     group,
     plugin: pluginName(bound.volume.spec),
   };
@@ -69,7 +76,7 @@ async function setUpSource(
   options: ClaimedVolumesOptions,
   pod: PodObject,
   wanted: VolumeSpec,
-  { bound, wasMounted }: { readonly bound: BoundClaim; readonly wasMounted: boolean },
+  { bound, wasMounted, hostData }: ClaimUse & { readonly bound: BoundClaim },
 ): Promise<PreparedVolume> {
   const { labVolumes, devices, views } = options;
   const [uid, volumeName] = [pod.metadata.uid, bound.volume.metadata.name];
@@ -111,14 +118,19 @@ async function setUpSource(
   if (local === undefined && hostPath === undefined) throw unservedSource(bound.volume.spec, volumeName);
   if (options.replaceHostPath !== undefined) return { path: await options.replaceHostPath(uid, wanted.name) };
   const isMountable = !isBlock && local !== undefined && (await LocalDevices.isDevice(local.path));
+  const nodePath = await (isMountable
+    ? options.guard.resolve(local.path)
+    : pathOf(bound.volume, options.guard));
+  // This may replace the files with a copy. An older view or loop device would keep using the originals.
+  if (local !== undefined) await hostData?.use(pod, wanted.name, nodePath);
   const path = isMountable
     ? await options.localDevices.setUp(uid, volumeName, {
-        path: await options.guard.resolve(local.path),
+        path: nodePath,
         fsType: local.fsType,
         isReadOnly,
         mountOptions,
       })
-    : await pathOf(bound.volume, options.guard);
+    : nodePath;
   const isFolder = local !== undefined && !isBlock && !isMountable;
   const view = isFolder ? await views?.showLocalVolume(uid, volumeName, path, mountOptions) : undefined;
   // Apply the pod's fsGroup to local volumes only. The ownership of a hostPath volume is never changed.
@@ -134,7 +146,6 @@ async function setUpSource(
       if (isBlock) await updateLoopSize(prepared);
       return true;
     });
-  const nodePath = isMountable ? await options.guard.resolve(local.path) : path;
   if (isFolder && hasOptions) return { ...withOptions(view), nodePath, needsRefresh: canGrow };
   return { path: prepared, nodePath, hostPathType: isMountable ? undefined : type, needsRefresh: canGrow };
 }

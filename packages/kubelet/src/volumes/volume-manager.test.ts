@@ -11,6 +11,7 @@ import type { ContainerSpec } from '../core/types.ts';
 import { fieldContext } from '../machine/node-facts.ts';
 import { ObjectStore } from '../objects/object-store.ts';
 import { TokenManager } from '../objects/token-manager.ts';
+import { HostData, isOnRoot } from './host-data.ts';
 import { hostPathGuard } from './host-path.ts';
 import { LabVolumes } from './lab-volumes.ts';
 import { fakePrograms } from './testing/fake-programs.ts';
@@ -36,7 +37,7 @@ function testNode(t: TestContext) {
   const expirationTimestamp = new Date(clock.now() + 3_600_000).toISOString();
   client.createSubresource = async <R>() => ({ status: { token: 'token', expirationTimestamp } }) as R;
   const reasons: string[] = [];
-  const newKubelet = (skipsFiles = false, hasOwnMounts = false) => {
+  const newKubelet = (skipsFiles = false, hasOwnMounts = false, isRootTemporary = false) => {
     const objects = new ObjectStore(client, clock);
     return new VolumeManager({
       rootDir,
@@ -44,6 +45,7 @@ function testNode(t: TestContext) {
       clock,
       skipsFiles,
       hasOwnMounts,
+      hostData: isRootTemporary ? new HostData(rootDir, true) : undefined,
       event: (_pod, _type, reason) => void reasons.push(reason),
       node: () => ({ metadata: { ...META, name: 'n' }, spec: {} }),
       guard: hostPathGuard([]),
@@ -458,3 +460,33 @@ test("a deleted volume's folder is removed once, so a restored volume with that 
   await clean();
   assert.ok(fs.existsSync(deleted));
 });
+
+const canKeep =
+  process.platform === 'linux' &&
+  isOnRoot(fs.readFileSync('/proc/self/mountinfo', 'utf8'), fs.realpathSync(tmpdir()));
+const onRoot = { skip: !canKeep && 'needs Linux, with the temporary folder on the root file system' };
+
+test(
+  'a local volume is moved off a temporary root before its view or its loop device is created',
+  onRoot,
+  async (t) => {
+    const commands = fakePrograms(t, {
+      mount: '',
+      sync: '',
+      losetup: 'echo /dev/loop9',
+      blkid: 'echo TYPE=ext4',
+    });
+    const { newKubelet, claim, folder } = testNode(t);
+    const image = join(folder('images'), 'disk.img');
+    fs.writeFileSync(image, '');
+    const volumes = newKubelet(false, true, true);
+
+    for (const [name, path] of Object.entries({ folder: folder('disk'), image })) {
+      const pod = podWith(claim(name, { local: { path }, mountOptions: ['noexec'] }));
+      await volumes.setUp({ ...pod, metadata: { ...pod.metadata, uid: name } });
+      const uses = commands().filter((line) => line.split(' ').includes(path));
+      assert.match(uses[0] ?? '', /^mount --rbind .*host-files/);
+      assert.ok(uses.length > 1);
+    }
+  },
+);

@@ -161,7 +161,7 @@ export class VolumeManager {
     const { mounting, plugins } = this.#stateOf(pod.metadata.uid);
     const known = plugins.getOrInsertComputed(volume.name, () => pluginName(volume));
     const ended = timeMount(this.#options.metrics, this.#options.clock);
-    const setUpOne = () => this.#setUpOne(pod, volume);
+    const setUpOne = () => this.#setUpOne(pod, volume, hostData);
     const setUp = hostData?.mountKept().then(setUpOne) ?? setUpOne();
     if ((claimNameOf(pod, volume) ?? volume.csi ?? volume.nfs ?? volume.emptyDir) !== undefined)
       mounting.add(setUp);
@@ -183,7 +183,7 @@ export class VolumeManager {
     }
   }
 
-  async #setUpOne(pod: PodObject, volume: VolumeSpec): Promise<PreparedVolume> {
+  async #setUpOne(pod: PodObject, volume: VolumeSpec, hostData?: HostData): Promise<PreparedVolume> {
     const { csi, guard, nfs, replaceHostPath } = this.#options;
     if (volume.hostPath !== undefined && replaceHostPath !== undefined)
       return { path: await replaceHostPath(pod.metadata.uid, volume.name) };
@@ -199,7 +199,7 @@ export class VolumeManager {
     const claimName = claimNameOf(pod, volume);
     if (claimName !== undefined) {
       const wasMounted = this.#wasMounted(pod, volume);
-      return setUpClaimedVolume(this.#options, pod, volume, { claimName, wasMounted });
+      return setUpClaimedVolume(this.#options, pod, volume, { claimName, wasMounted, hostData });
     }
     if (volume.nfs !== undefined)
       return { path: await nfs.setUp(pod.metadata.uid, volume.name, volume.nfs, []) };
