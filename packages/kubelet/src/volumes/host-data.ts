@@ -40,6 +40,8 @@ export class HostData {
   readonly #isRootTemporary: boolean;
   /** Changes run one at a time, because the paths of different pods can be nested. */
   #last: Promise<unknown> = Promise.resolve();
+  /** The errors of the paths that could not be moved or mounted. Only overlapping volumes are blocked. */
+  readonly #failures = new Map<string, unknown>();
 
   constructor(rootDir: string, isRootTemporary: boolean) {
     this.#rootDir = rootDir;
@@ -65,9 +67,9 @@ export class HostData {
     signal: AbortSignal,
   ): Promise<void> {
     do {
-      await this.mountKept().catch((err: unknown) =>
-        log.warn('failed to keep the data of host paths', { err }),
-      );
+      const warn = (err: unknown) => log.warn('failed to keep the data of host paths', { err });
+      await this.mountKept().catch(warn);
+      for (const error of this.#failures.values()) warn(error);
       if (this.#isRootTemporary) await clock.sleep(CHECK_MS, signal).catch(harmless('the loop ends'));
     } while (this.#isRootTemporary && !signal.aborted);
   }
@@ -81,7 +83,10 @@ export class HostData {
 
       // Parents come first, because a parent's mount also provides its children.
       const inOrder = records.flatMap((each) => each ?? []).toSorted((a, b) => a.path.length - b.path.length);
-      for (const record of inOrder) await this.#keep(record);
+      this.#failures.clear();
+      for (const record of inOrder)
+        if (!this.#failures.keys().some((failed) => isAtOrBelow(record.path, failed)))
+          await this.#tryKeep(record);
     });
   }
 
@@ -95,6 +100,7 @@ export class HostData {
   async #record(path: string, isWritable: boolean): Promise<boolean> {
     const kind = hostPathKind(path);
     if (kind === 'node') return false;
+    this.#requireKept(path);
     if (pathExists(this.#fileOf(path))) return true;
 
     const before = await entriesOf(path);
@@ -105,8 +111,18 @@ export class HostData {
     if (!isWritable && !(this.#isRootTemporary && isOnRoot(await mountTable(), path))) return true;
 
     await this.#write({ path, before });
-    await this.#keep({ path, before });
+    await this.#tryKeep({ path, before });
+    this.#requireKept(path);
     return true;
+  }
+
+  #requireKept(path: string): void {
+    for (const [failed, error] of this.#failures)
+      if (isAtOrBelow(path, failed) || isAtOrBelow(failed, path)) throw error;
+  }
+
+  async #tryKeep(record: HostPathRecord): Promise<void> {
+    await this.#keep(record).catch((error: unknown) => this.#failures.set(record.path, error));
   }
 
   async #keep(record: HostPathRecord): Promise<void> {

@@ -490,3 +490,26 @@ test(
     }
   },
 );
+
+test(
+  'a path that cannot be moved off a temporary root only blocks the volumes that overlap it',
+  onRoot,
+  async (t) => {
+    const { newKubelet, claim, folder } = testNode(t);
+    const freed = join(folder('marks'), 'freed');
+    const copy = `[ -e ${freed} ] || { echo 'No space left' >&2; exit 1; }; mkdir -p "$5/$4"`;
+    fakePrograms(t, { mount: '', bash: copy });
+    const volumes = newKubelet(false, true, true);
+    const setUp = (uid: string, source: Source) =>
+      volumes.setUp({ ...podWith(source), metadata: { ...META, name: 'p', namespace: 'ns', uid } });
+    const at = (path: string) => ({ hostPath: { path: folder(path) } });
+
+    for (const path of ['app/large', 'app/large/inner', 'app'])
+      await assert.rejects(setUp(path.replaceAll('/', '-'), at(path)), /No space left/);
+    await setUp('claim', claim('lab', LAB_VOLUME));
+    await setUp('node', { hostPath: { path: '/etc' } });
+
+    fs.writeFileSync(freed, '');
+    await setUp('app-large', at('app/large'));
+  },
+);
