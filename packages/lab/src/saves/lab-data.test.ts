@@ -1,13 +1,22 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { suite, test, type TestContext } from 'node:test';
 import type { KubeObject } from '@kubelab/api';
 import { type HostPathRecord, MANIFESTS } from '@kubelab/api/node-data';
-import type { Place } from '../drivers/volume-archive.ts';
+import type { NodeFiles, Place } from '../drivers/volume-archive.ts';
 import { copyData, type DataCopy, requireCopyable } from './copy-data.ts';
 import { declaredPaths } from './core/data-folders.ts';
 import { listData } from './lab-data.ts';
@@ -122,6 +131,29 @@ suite("a lab's data", { skip: process.platform !== 'linux' && 'needs Linux' }, (
     });
     for (const { archive } of save.copy.folders ?? [])
       assert.doesNotMatch(readFileSync(join(save.folder, archive), 'latin1'), /first/);
+  });
+
+  test('DATA-1 a mount of the host is left alone if its path leads through a symbolic link', async (t) => {
+    const node = await fakeNode(t);
+    // As on Fedora Silverblue, where /mnt is a link to /var/mnt. The kubelet records the real path.
+    const real = `${realpathSync(node.home)}/var/mnt/shop`;
+    mkdirSync(real, { recursive: true });
+    symlinkSync('var/mnt', `${node.home}/mnt`);
+    Object.assign(node.place.node ?? {}, {
+      open: async (): Promise<NodeFiles> => ({
+        via: [],
+        hostMounts: [`${node.home}/mnt/shop`],
+        mountInfo: `1 1 0:1 / ${real} rw - ext4 /dev/sda rw`,
+        locate: (rest) => ({ root: '', rest }),
+      }),
+    });
+    const save = await node.save();
+
+    node.record(real);
+    writeFileSync(`${real}/work`, 'mine');
+    assert.deepEqual(await node.reset(save), { changed: [], left: [] });
+    assert.equal(readFileSync(`${real}/work`, 'utf8'), 'mine');
+    assert.deepEqual((await node.save()).copy.folders, []);
   });
 
   test('a folder that was first used after the save loses only what came after the first pod', async (t) => {

@@ -22,6 +22,7 @@ import {
   isKept,
   isOfHost,
   type NodeLayout,
+  normalPath,
 } from './core/data-folders.ts';
 import { type FolderState, HostFolder } from './host-folder.ts';
 
@@ -91,7 +92,10 @@ export class PlaceData {
   open(): Promise<OpenNode> {
     const { node } = this.place;
     if (node === undefined) throw new Error(`${this.place.name} is not a node`);
-    this.#opened ??= node.open().then((files) => new OpenNode(this, files, node.ownManifests));
+    this.#opened ??= node
+      .open()
+      .then((files) => withRealMounts(this.place, files))
+      .then((files) => new OpenNode(this, files, node.ownManifests));
     return this.#opened;
   }
 
@@ -103,6 +107,15 @@ export class PlaceData {
     const file = join(dirname(this.place.path), HOST_PATH_RECORDS, name);
     await runAt(this.place, ['sh', '-c', ADD_RECORD, file, JSON.stringify(record)]);
   }
+}
+
+/** DATA-1: the kubelet records real paths, but a host mount's path may lead through a symbolic link. */
+async function withRealMounts(place: Place, files: NodeFiles): Promise<NodeFiles> {
+  const { via, hostMounts, mountInfo } = files;
+  if (hostMounts.length === 0 || mountInfo === '') return files;
+
+  const real = await runAt({ ...place, via }, ['realpath', '-mz', '--', ...hostMounts.map(normalPath)]);
+  return { ...files, hostMounts: [...hostMounts, ...real.split('\0').filter(Boolean)] };
 }
 
 class OpenNode {

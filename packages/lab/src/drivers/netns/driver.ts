@@ -143,7 +143,7 @@ export class NetnsDriver extends ProcessDriver {
     const open = async () => {
       const pid = (await super.status(lab)).get(node.name)?.pid;
       const hostMounts = (node.node?.mounts ?? []).map(({ containerPath }) => containerPath);
-      if (pid === undefined) return { hostMounts, ...storedFiles(lab.folder.data(node.name)) };
+      if (pid === undefined) return storedFiles(lab.folder.data(node.name), hostMounts);
 
       const mountInfo = await ownMountsOf(node.name, () => firstProcess(pid));
       const via = await this.shellCommand(lab, node, []);

@@ -1,14 +1,17 @@
 /** Finds the files of a `netns` node, whose root file system `own-files.sh` builds. */
 import { createHash } from 'node:crypto';
+import { realpathSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isAtOrBelow } from '@kubelab/api/node-data';
-import { harmless } from '@kubelab/component-base/errors';
+import { attempt, harmless } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import type { NodeFiles } from '../volume-archive.ts';
 
 const OWN_ROOT = /^(\S+ ){4}\/ .* - overlay kubelab-node /m;
+/** Each of these folders is a symbolic link on a node if it is one on the host: see `allowlist.sh`. */
+const MAY_BE_LINK = /^\/(s?bin|home|lib(32|64|x32)?|media|mnt|opt|root|srv|tmp)(?=\/|$)/;
 const BOOT_MS = 60_000;
 
 /**
@@ -25,7 +28,7 @@ export async function ownMountsOf(node: string, firstProcess: () => Promise<stri
 }
 
 /** Finds the files of a node that is down in the upper layers of its overlays. */
-export function storedFiles(data: string): Omit<NodeFiles, 'hostMounts'> {
+export function storedFiles(data: string, hostMounts: readonly string[]): NodeFiles {
   const layerOf = (path: string) =>
     join(data, 'files', createHash('sha256').update(path).digest('hex').slice(0, 12));
 
@@ -34,5 +37,8 @@ export function storedFiles(data: string): Omit<NodeFiles, 'hostMounts'> {
       if (pathExists(layerOf(folder))) return { root: layerOf(folder), rest: path.slice(folder.length) };
     return { root: isAtOrBelow(path, '/etc') ? data : join(data, 'files/root'), rest: path };
   };
-  return { via: [], mountInfo: '', locate };
+  const realMounts = hostMounts.map((path) =>
+    path.replace(MAY_BE_LINK, (top) => attempt(() => realpathSync(top)) ?? top),
+  );
+  return { via: [], hostMounts: [...hostMounts, ...realMounts], mountInfo: '', locate };
 }
