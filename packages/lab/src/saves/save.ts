@@ -125,16 +125,18 @@ export async function readDataObjects(access: GatewayAccess): Promise<KubeObject
   return dataObjects(await new StoreCopy(store, mayNameData).read());
 }
 
+/** The folders that `otherObjects` name are saved too. */
 export async function writeState(
   site: Site,
   contents: SaveContents,
   places: readonly Place[],
+  otherObjects: readonly KubeObject[] = [],
 ): Promise<Save> {
   const configurations = await site.configurations?.();
   const cnis = await site.cnis?.();
   const ofNodes = { ...(configurations && { configurations }), ...(cnis && { cnis }) };
   return site.saves.write({ ...contents, ...ofNodes }, (folder) =>
-    copyData(places, dataObjects(contents.objects), folder),
+    copyData(places, [...otherObjects, ...dataObjects(contents.objects)], folder),
   );
 }
 

@@ -111,7 +111,8 @@ async function saveIfDifferent(site: Site, target: Target, name: string): Promis
   const lost = (await uncopiedIn(discarded, dataObjects(state.objects))).map(describeVolume);
   if (lost.length > 0) throw new Error(`kubelab cannot copy the data of these volumes: ${lost.join(', ')}`);
 
-  await writeState(site, { ...state, name, isUndo: true }, places);
+  // The reset overwrites the target's folders, even if no current object or record names them.
+  await writeState(site, { ...state, name, isUndo: true }, places, dataObjects(target.objects));
   return true;
 }
 
