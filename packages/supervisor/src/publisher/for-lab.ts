@@ -1,6 +1,6 @@
-import { watch } from 'node:fs';
+import { unwatchFile, watch, watchFile } from 'node:fs';
 import { join } from 'node:path';
-import { harmless, type Surroundings } from '@kubelab/component-base';
+import { attempt, harmless, type Surroundings } from '@kubelab/component-base';
 import { readJsonFile } from '@kubelab/component-base/durable-files';
 import type { LabFolder } from '@kubelab/lab';
 import { ApiClient, readTlsFiles } from '@kubelab/lab/api';
@@ -16,6 +16,8 @@ import {
 } from '@kubelab/lab/plan';
 import { Publisher } from './publisher.ts';
 import { dialDirectly, dialThroughTunnel } from './tunnel.ts';
+
+const POLL_MS = 1000;
 
 /** Starts publishing the Services of the lab in this folder. Returns undefined if the lab publishes none. */
 export async function publishLab(
@@ -52,8 +54,9 @@ export function publishNodePorts(
   surroundings: Pick<Surroundings, 'clock' | 'log'>,
 ): () => void {
   const connection = { ...surroundings, api: new ApiClient(join(config, 'pki'), 'members'), server };
+  const file = join(config, COMPOSE_PORTS_FILE);
   const settings = async () => {
-    const mappings = (await readJsonFile<PortMapping[]>(join(config, COMPOSE_PORTS_FILE))) ?? [];
+    const mappings = (await readJsonFile<PortMapping[]>(file)) ?? [];
     return {
       publishing: 'node-ports',
       reserved: mappings.map(({ hostPort }) => hostPort),
@@ -63,12 +66,18 @@ export function publishNodePorts(
   const publisher = new Publisher(connection, settings, dialDirectly);
 
   // A container that has just been given a port starts soon after the file has changed.
-  const watcher = watch(config, (_event, name) => {
-    if (name === COMPOSE_PORTS_FILE)
-      publisher.sync().catch(harmless('the ports are closed before the API is read'));
-  });
+  const onChange = () => void publisher.sync().catch(harmless('the ports are closed before the API is read'));
+  // Polling remains if the machine has no inotify instances left.
+  const watcher = attempt(() =>
+    watch(config, (_, name) => name === COMPOSE_PORTS_FILE && onChange()).on(
+      'error',
+      harmless('polling remains'),
+    ),
+  );
+  watchFile(file, { interval: POLL_MS }, onChange);
   return () => {
-    watcher.close();
+    watcher?.close();
+    unwatchFile(file, onChange);
     publisher.stop();
   };
 }
