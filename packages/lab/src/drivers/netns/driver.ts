@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { expecting, ifMissing, must } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { hasIpv6, memberCidrIpv6 } from '../../core/ip-family.ts';
-import { KUBELET_DIR } from '../../core/mounts.ts';
+import { KUBELET_DIR, type NodeMount } from '../../core/mounts.ts';
 import { findMember, type LabPlan, type MemberPlan, machineName, membersOf } from '../../core/plan.ts';
 import { nameOf, otherClaims } from '../../folder/claims.ts';
 import { requireFreeSubnet } from '../../folder/subnets.ts';
@@ -141,8 +141,10 @@ export class NetnsDriver extends ProcessDriver {
     node: MemberPlan,
   ): Pick<NodeAccess, 'open' | 'cgroup' | 'hasContainers'> {
     const open = async () => {
-      const pid = (await super.status(lab)).get(node.name)?.pid;
-      const hostMounts = (node.node?.mounts ?? []).map(({ containerPath }) => containerPath);
+      const { pid, startedWith } = (await super.status(lab)).get(node.name) ?? {};
+      // DATA-1: after an interrupted `up`, a running node may have mounts that the plan no longer lists.
+      const actual = pid === undefined ? [] : ((startedWith?.inputs['mounts'] ?? []) as readonly NodeMount[]);
+      const hostMounts = [...(node.node?.mounts ?? []), ...actual].map(({ containerPath }) => containerPath);
       if (pid === undefined) return storedFiles(lab.folder.data(node.name), hostMounts);
 
       const mountInfo = await ownMountsOf(node.name, () => firstProcess(pid));
