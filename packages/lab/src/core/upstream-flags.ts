@@ -64,6 +64,10 @@ export function upstreamFlags(
       ...delegating,
       '--controllers=*,bootstrapsigner,tokencleaner',
       '--use-service-account-credentials=true',
+      // Each controller needs its own account and token. At the default of 20 requests per second, creating
+      // them delays all controllers by four seconds.
+      '--kube-api-qps=500',
+      '--kube-api-burst=500',
       '--allocate-node-cidrs=true',
       // kube-controller-manager creates this folder if it is missing. Override the default path, which is in a system folder on the host.
       `--flex-volume-plugin-dir=${data}/volume-plugins`,
