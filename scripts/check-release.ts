@@ -123,7 +123,7 @@ checkInstallation('its archive', () => pack(ROOT), flags.driver);
 checkInstallation(
   'its git URL under the oldest supported Node.js',
   async (folder) => {
-    await installNodeAndNpm(join(folder, 'programs'), '18.19.0', '9.2.0');
+    await installNodeAndNpm(join(folder, 'programs'), '26.0.0', '11.12.1');
     return url;
   },
   'hollow',
