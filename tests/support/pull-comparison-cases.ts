@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { errorMessage, realClock, silentLogger } from '@kubelab/component-base';
+import { errorMessage, parseFlags, realClock, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { type EngineSettings, engineEnvironment, writeDaemonConfig } from '@kubelab/lab/folder';
 import { ImageCache, ImageStore } from '@kubelab/lab/images';
@@ -23,9 +23,11 @@ import { serveImages } from '../../packages/images/src/serve.ts';
 import { ImageManager } from '../../packages/kubelet/src/images/image-manager.ts';
 import { serverSource } from '../../packages/kubelet/src/images/image-sources.ts';
 import { createRuntime } from '../../packages/kubelet/src/runtime/create-runtime.ts';
+import { testFlags } from '../../packages/kubelet/src/testing/test-kubelet.ts';
 import { dockerdCommand } from '../../packages/node/src/children.ts';
 import { STANDARD_CNI } from '../../packages/node/src/cni-folders.ts';
 import { configureContainerd } from '../../packages/node/src/containerd.ts';
+import { nodeFlags } from '../../packages/node/src/flags.ts';
 import {
   type Fault,
   HUB,
@@ -236,15 +238,16 @@ async function startNode(settings: EngineSettings = {}) {
   await writeFile(join(data, 'node.json'), JSON.stringify(settings));
 
   const env = { ...engineEnvironment(settings, {}, []), SSL_CERT_DIR: join(data, 'certs') };
-  const nodeFlags = { 'data-dir': data } as unknown as Parameters<typeof dockerdCommand>[0];
+  const argv = ['--name=node', '--master=unused', `--config-dir=${data}`, `--data-dir=${data}`];
+  const ofNode = parseFlags(nodeFlags, { argv });
   await writeDaemonConfig(settings);
   const support = { cgroups: { missing: [] } as never, snapshotter: 'native' } as const;
   await writeFile(
     join(data, 'config.toml'),
-    await configureContainerd(nodeFlags, STANDARD_CNI, settings, support),
+    await configureContainerd(ofNode, STANDARD_CNI, settings, support),
   );
   const [program, ...args] = isDocker
-    ? ['dockerd', ...dockerdCommand(nodeFlags, '10.244.0.0/24').args, `--data-root=${data}/docker`]
+    ? ['dockerd', ...dockerdCommand(ofNode, '10.244.0.0/24').args, `--data-root=${data}/docker`]
     : ['containerd', '--config', join(data, 'config.toml')];
   const child = spawn(program, args, {
     env: { ...process.env, ...env },
@@ -254,13 +257,7 @@ async function startNode(settings: EngineSettings = {}) {
   stack.defer(async () => void (child.kill() && (await exited)));
 
   const endpoint = isDocker ? 'unix:///run/docker.sock' : 'unix:///run/containerd/containerd.sock';
-  const flags = {
-    'container-runtime-endpoint': endpoint,
-    'root-dir': data,
-    'pod-logs-dir': data,
-    'container-log-max-size': '10Mi',
-    'container-log-max-files': 5,
-  } as unknown as Parameters<typeof createRuntime>[0]['flags'];
+  const flags = testFlags({ 'container-runtime-endpoint': endpoint, 'root-dir': data, 'pod-logs-dir': data });
   const runtime = await createRuntime({
     flags,
     nodeName: 'node',
