@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdtempDisposable } from 'node:fs/promises';
+import { globSync } from 'node:fs';
+import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -8,7 +9,7 @@ import { LabFolder, type OpenLab } from '@kubelab/lab';
 import { testPlan } from '@kubelab/lab/testing';
 import { lessonFolders, readLesson } from './lesson.ts';
 import { back, begin, currentOf, next } from './player.ts';
-import { readPlace, readProgress, writePlace } from './records.ts';
+import { playerFolder, readPlace, readProgress, writePlace } from './records.ts';
 import type { Host } from './stage.ts';
 import { reportOf } from './view.ts';
 
@@ -55,4 +56,20 @@ test('a lesson whose preparation failed is marked as interrupted, and the same p
   assert.equal(currentOf(lab)?.state, 'interrupted');
   await begin(lab, lesson, host);
   assert.equal(currentOf(lab)?.state, 'ready');
+});
+
+test("the learner's files are kept even if their lesson was ended by one in the other lab", async () => {
+  await using home = await mkdtempDisposable(join(tmpdir(), 'kubelab-player-'));
+  process.env.KUBELAB_HOME = home.path;
+  const lab = { folder: new LabFolder('learn'), plan: testPlan({ driver: 'hollow' }) } as OpenLab;
+  const lesson = readLesson(lessonFolders()[0] ?? '');
+  await begin(lab, lesson, IDLE_HOST);
+  const folder = playerFolder(lab.folder);
+  await mkdir(join(folder, 'files'), { recursive: true });
+  await writeFile(join(folder, 'files/mine.yaml'), '');
+
+  writePlace(lab.folder, undefined);
+  assert.equal(currentOf(lab), undefined);
+  await begin(lab, lesson, IDLE_HOST);
+  assert.equal(globSync('files-*/mine.yaml', { cwd: folder }).length, 1);
 });

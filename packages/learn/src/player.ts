@@ -1,5 +1,4 @@
 /** Guides a learner through a lesson and records the progress. All state is in files, because the command line and the tutor share it. */
-import { basename } from 'node:path';
 import { realClock, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import type { TextNode } from '@kubelab/ui-common/lesson';
@@ -8,7 +7,15 @@ import type { Page } from './core/scenario.ts';
 import type { Help } from './core/step-text.ts';
 import { followingFolder, type Lesson, readLesson } from './lesson.ts';
 import { readPageText } from './page-text.ts';
-import { changeProgress, isRunning, type Place, readPlace, readProgress, writePlace } from './records.ts';
+import {
+  changeProgress,
+  isRunning,
+  lastAttempt,
+  type Place,
+  readPlace,
+  readProgress,
+  writePlace,
+} from './records.ts';
 import { askCheck, enterPage, firstMachine, type Host, prepareLesson, type Verdict } from './stage.ts';
 
 /** The wait is limited, because a background script may run forever. */
@@ -72,7 +79,7 @@ export async function begin(lab: OpenLab, lesson: Lesson, host: Host): Promise<v
   requireIdle(lab);
   // Report an unreadable progress file now, rather than when the learner passes the first step.
   readProgress();
-  const previous = readPlace(lab.folder);
+  const keptAs = lastAttempt(lab.folder);
   const place = {
     version: 1,
     folder: lesson.folder,
@@ -82,18 +89,7 @@ export async function begin(lab: OpenLab, lesson: Lesson, host: Host): Promise<v
   } as const;
   const first = { ...place, pageIndex: 0, shownMs: 0, found: '', helps: [] };
   using _mark = markPreparing(lab, first);
-  await showPage(
-    lab,
-    lesson,
-    { ...first, lacks: await prepareLesson(lab, lesson, host, previous && keptName(previous)) },
-    host,
-  );
-}
-
-/** Returns the name of the folder that keeps the learner's files from an attempt, such as `pods-0105-210359`. */
-function keptName({ folder, round }: Place): string {
-  const time = new Date(Number(round)).toISOString().slice(5, 19).replaceAll(/[-:]/g, '').replace('T', '-');
-  return `${basename(folder).replaceAll(/[^\w.-]/g, '_')}-${time}`;
+  await showPage(lab, lesson, { ...first, lacks: await prepareLesson(lab, lesson, host, keptAs) }, host);
 }
 
 /** Runs the step's check, unless it has already passed. Returns undefined if the page has no check, or the lab cannot run it. */

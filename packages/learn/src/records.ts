@@ -2,10 +2,11 @@
  * The files that the CLI and the tutor process share. They store the learner's progress, the trusted lessons, and the position in the
  * current lesson. Each update reads and writes its file synchronously, so that neither process overwrites the file with stale data.
  */
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { attempt, errorMessage, hasCode } from '@kubelab/component-base';
 import { replaceFileSync } from '@kubelab/component-base/durable-files';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { decodeText } from '@kubelab/component-base/text';
 import { type LabFolder, labHome } from '@kubelab/lab';
 import { NO_PROGRESS, type Progress, PROGRESS_VERSION } from './core/progress.ts';
@@ -73,10 +74,29 @@ export function readPlace(folder: LabFolder): Place | undefined {
   return readJson(join(playerFolder(folder), 'place.json'), 1) as Place | undefined;
 }
 
+/** With `undefined`, ends the lesson. Its position is set aside, because its files are still in the lab. */
 export function writePlace(folder: LabFolder, place: Place | undefined): void {
   const path = join(playerFolder(folder), 'place.json');
-  if (place === undefined) rmSync(path, { force: true });
-  else writeJson(path, place);
+  if (place !== undefined) writeJson(path, place);
+  else if (pathExists(path)) renameSync(path, endedFile(folder));
+}
+
+/** If the lab has a learner's files, returns a name for a copy of them, such as `pods-0105-210359`. */
+export function lastAttempt(folder: LabFolder): string | undefined {
+  const place = readPlace(folder) ?? (readJson(endedFile(folder), 1) as Place | undefined);
+  if (place === undefined) return undefined;
+
+  const time = new Date(Number(place.round)).toISOString().slice(5, 19);
+  return `${basename(place.folder).replaceAll(/[^\w.-]/g, '_')}-${time.replaceAll(/[-:]/g, '').replace('T', '-')}`;
+}
+
+/** Records that the lab no longer has the files of the lesson that was ended. */
+export function forgetEnded(folder: LabFolder): void {
+  rmSync(endedFile(folder), { force: true });
+}
+
+function endedFile(folder: LabFolder): string {
+  return join(playerFolder(folder), 'ended.json');
 }
 
 export function isRunning(pid: number): boolean {

@@ -9,6 +9,7 @@ import { commandsIn } from './core/step-text.ts';
 import { type Lesson, readLessonFile } from './lesson.ts';
 import type { Machine } from './machine.ts';
 import { readPageText } from './page-text.ts';
+import { forgetEnded, lastAttempt } from './records.ts';
 import { askCheck, enterPage, failureOf, firstMachine, type Host, prepareLesson } from './stage.ts';
 
 const WAITS = { backgroundMs: 120_000, afterFailureMs: 30_000 };
@@ -33,7 +34,8 @@ export async function* verifyLesson(
 ): AsyncGenerator<Page | Finding> {
   const machine = must(firstMachine(lab), 'the lab has containers');
   await host.approve(lesson);
-  await prepareLesson(lab, lesson, host);
+  await prepareLesson(lab, lesson, host, lastAttempt(lab.folder));
+  forgetEnded(lab.folder);
   for (const page of lesson.pages) {
     yield page;
     for (const url of readPageText(lesson, page).broken)
