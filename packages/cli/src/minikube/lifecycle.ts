@@ -21,7 +21,7 @@ import { nodeAddresses } from './addresses.ts';
 import { SWITCHES } from './core/addons.ts';
 import type { FlagsOf } from './core/commands.ts';
 import { type NodeStatus, withMinikubeFlags } from './core/output.ts';
-import { mountOf, portOf, startSettings } from './core/start-settings.ts';
+import { addedNode, mountOf, portOf, startSettings } from './core/start-settings.ts';
 import { startDefaults } from './defaults.ts';
 import { findProfile, isOwn, labNameOf, openProfile, profileOf } from './profiles.ts';
 
@@ -52,7 +52,7 @@ export async function startProfile(
     const kept = had?.filter(({ containerPath }) => containerPath !== mount?.containerPath);
     // `up` warns about the settings of an existing node that are left out.
     return {
-      ...existing[at]?.node,
+      ...(at < existing.length ? existing[at]?.node : addedNode(existing[0]?.node, settings['kubelet-arg'])),
       mounts: mount ? [...(kept ?? []), mount] : kept,
       ...(at === 0 && ports && { ports }),
     };

@@ -24,7 +24,7 @@ class ExtraSetting extends Setting {
 
 /** Returns the flags of `up`, and the pod network if an entry sets it. */
 export function extraConfig(entries: readonly string[], tell: Tell) {
-  const args: Record<string, string[]> = {};
+  const args: { 'kubelet-arg'?: string[]; [flag: string]: string[] } = {};
   const add = (component: string, key: string, value: string | undefined) => {
     if (value !== undefined) (args[`${component}-arg`] ??= []).push(`${key}=${value}`);
   };

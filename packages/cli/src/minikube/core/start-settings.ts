@@ -1,6 +1,13 @@
 /** Turns the flags of `minikube start` into the settings of a lab. Pure. */
 import { UsageError } from '@kubelab/component-base';
-import { DRIVER_NAMES, type LabConfig, type NodeMount, type NodePort } from '@kubelab/lab/plan';
+import {
+  DRIVER_NAMES,
+  type LabConfig,
+  type NodeMount,
+  type NodePort,
+  type NodeSettings,
+} from '@kubelab/lab/plan';
+import { readKubeletArgs } from '../../core/kubelet-args.ts';
 import { readPort } from '../../core/node-settings.ts';
 import { collectNotices, requireSupported, type Tell } from '../../core/notices.ts';
 import { extraNames } from '../../kind/core/kubeadm/cluster.ts';
@@ -64,6 +71,15 @@ export function startSettings(flags: FlagsOf<'start'>) {
   };
   requireSupported(config);
   return { settings, config };
+}
+
+/** Returns the settings of an added node. As in minikube, `--extra-config` also applies to later nodes. */
+export function addedNode(
+  first: NodeSettings | undefined,
+  kubeletArgs: readonly string[] = [],
+): NodeSettings {
+  if (first?.kubeletExtraArgs === undefined) return {};
+  return { kubeletExtraArgs: { ...first.kubeletExtraArgs, ...readKubeletArgs(kubeletArgs) } };
 }
 
 const isUnlimited = (size: string | undefined) => !size || size === 'max' || size === 'no-limit';

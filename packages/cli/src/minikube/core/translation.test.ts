@@ -5,7 +5,7 @@ import { toHostEngine, toNodeEngine } from '../../core/docker-env.ts';
 import { readCall } from './command-line.ts';
 import { imageText, parseImages } from './image-list.ts';
 import { clusterStatus, fillIn, type NodeStatus, statusCode, withMinikubeFlags } from './output.ts';
-import { mountOf, portOf, startSettings } from './start-settings.ts';
+import { addedNode, mountOf, portOf, startSettings } from './start-settings.ts';
 
 const call = (line: string) => readCall(line.split(' '));
 const start = (flags: string) => startSettings(call(`start ${flags}`).flags);
@@ -190,4 +190,14 @@ test("docker-env can be undone, and leaves the user's own DOCKER_HOST alone", ()
     assert.equal(toHostEngine(onNode)['DOCKER_HOST'], DOCKER_HOST);
     assert.equal(toHostEngine({ ...onNode, DOCKER_HOST: 'tcp://other:1' })['DOCKER_HOST'], 'tcp://other:1');
   }
+});
+
+test("an added node gets the first node's kubelet flags, unless the command sets others", () => {
+  const first = { name: 'minikube', kubeletExtraArgs: { 'max-pods': '9', 'pod-max-pids': '99' } };
+  assert.deepEqual(addedNode(first), { kubeletExtraArgs: first.kubeletExtraArgs });
+
+  const { settings } = start('--extra-config kubelet.max-pods=20');
+  assert.deepEqual(addedNode(first, settings['kubelet-arg']), {
+    kubeletExtraArgs: { 'max-pods': '20', 'pod-max-pids': '99' },
+  });
 });
