@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Diagnosis } from '@kubelab/inspect/why';
 import { usage } from './commands/index.ts';
 import { insteadInCompose, isAvailable } from './compose-commands.ts';
+import { withFullDisk } from './status/full-disk.ts';
 import { asCalled } from './terminal.ts';
 
 process.env.KUBELAB_COMPOSE_FOLDER = '/project';
@@ -26,4 +28,11 @@ test("under Compose, messages name commands and paths as they are in the user's 
   process.env.KUBELAB_COMPOSE_SHELL = '1';
   t.after(() => delete process.env.KUBELAB_COMPOSE_SHELL);
   assert.equal(asCalled(message), `Run "kubelab start n", \`kubectl cordon n\` ${rest}`);
+});
+
+test('under Compose, "why" names a command that works for a full disk', () => {
+  const next = 'Run `kubelab evict web -n shop`.';
+  const found = { outcome: 'problem', summary: 'The pod is Pending.' } as Diagnosis;
+  const { explanation } = withFullDisk(found, { cause: 'disk-full', answer: '', evidence: [], next });
+  assert.equal(explanation?.next, 'Run `docker compose run --rm kubelab evict web -n shop`.');
 });

@@ -14,6 +14,7 @@ import {
 } from '@kubelab/lab/full-disk';
 import { SaveFolder } from '@kubelab/lab/saves';
 import { counted, nameFlag } from '../core/text.ts';
+import { forCompose } from '../terminal.ts';
 
 const USERS_SHOWN = 3;
 /** A lab that has less than this share of the disk is not what fills it. */
@@ -64,10 +65,10 @@ export async function fullDisk(lab: OpenLab): Promise<string | undefined> {
 export function withFullDisk(diagnosis: Diagnosis | Scan, disk: Explanation | undefined): Diagnosis | Scan {
   if (disk === undefined) return diagnosis;
 
-  const explanation = { ...disk, changes: [] };
+  const explanation = { ...disk, next: forCompose(disk.next), changes: [] };
   if (!('problems' in diagnosis)) {
     if (diagnosis.outcome === 'healthy')
-      return { ...diagnosis, details: [...diagnosis.details, `note: ${disk.answer} ${disk.next}`] };
+      return { ...diagnosis, details: [...diagnosis.details, `note: ${disk.answer} ${explanation.next}`] };
     const evidence = [...disk.evidence, diagnosis.summary];
     return {
       ...diagnosis,
