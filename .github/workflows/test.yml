@@ -47,7 +47,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-          # A test compares signatures with those of the last release.
+          # An upgrade test runs the code of earlier releases.
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:

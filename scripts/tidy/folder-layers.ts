@@ -37,15 +37,7 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     ['index.ts'],
   ],
   cli: [
-    [
-      'core',
-      'disk-errors.ts',
-      'reporter.ts',
-      'suggestions.ts',
-      'kubelab-version.ts',
-      'compose-commands.ts',
-      'this-command.ts',
-    ],
+    ['core', 'disk-errors.ts', 'reporter.ts', 'suggestions.ts', 'compose-commands.ts', 'this-command.ts'],
     [
       'archive-file.ts',
       'lab-remover.ts',

@@ -1,6 +1,5 @@
 import { UsageError } from '@kubelab/component-base';
 
-/** The `kubelab` script leaves calls with kubectl's words to Node.js, so it has the same list. */
 const DELETING = {
   kubectl: /^(delete|drain|replace|--prune(=.*)?)$/,
   helm: /^(uninstall|un|delete|del|rollback)$/,
