@@ -11,10 +11,22 @@ import { totalOf } from '../support/usage.ts';
 const SETTLE_S = 30;
 const WINDOW_S = 20;
 const OURS = [...SMALL_LAB, '--timings', 'kubernetes'];
-const THEIRS = [...OURS, '--upstream', 'all', '--upstream-dir', UPSTREAM_DIR];
+/** A plain Kubernetes node has no add-ons, so only kubelab's side pays for them. */
+const NO_ADDONS = 'load-balancer=false,ingress=false,gateway-api=false,metrics=false,storage=false';
+const THEIRS = [
+  ...OURS,
+  '--upstream',
+  'all',
+  '--upstream-dir',
+  UPSTREAM_DIR,
+  '--addons',
+  NO_ADDONS,
+  '--publish-services',
+  'none',
+];
 
 const FIGURES = [
-  { key: 'seconds', what: 'time until the first pod is Ready', unit: 's', atMost: 0.4 },
+  { key: 'seconds', what: 'time until the first pod is Ready', unit: 's', atMost: 0.5 },
   { key: 'megabytes', what: 'memory of all processes, PSS', unit: 'MB', atMost: 0.55 },
   { key: 'cpuPercent', what: 'idle CPU', unit: '% of a core', atMost: 0.5 },
 ] as const;

@@ -190,7 +190,7 @@ export class IngressServer {
     return server.on('secureConnection', readAsStream);
   }
 
-  /** The limits are set as properties, because in some Node.js 24 releases the TLS server does not accept them as options. */
+  /** The limits are set as properties, so that the same code applies them to the plain server and to the TLS server. */
   #serveHttp1(server: Server | Http2SecureServer, listener: Listener): void {
     const shouldUpgradeCallback = (request: IncomingMessage) => this.#requests.isUpgrade(request, listener);
     const events: EventEmitter = Object.assign(server, HTTP1_LIMITS, { shouldUpgradeCallback });

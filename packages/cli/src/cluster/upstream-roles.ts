@@ -23,7 +23,7 @@ export async function addLabRoles(lab: OpenLab): Promise<void> {
 export async function addRoles(lab: OpenLab, additions: readonly AddedBinding[]): Promise<void> {
   using client = await adminClient(lab);
   const unlessThere = (created: Promise<unknown>) => created.catch(ignoring('AlreadyExists'));
-  for (const { name, namespace, role = name, rules, subjects } of additions) {
+  const add = async ({ name, namespace, role = name, rules, subjects }: AddedBinding) => {
     const metadata = namespace === undefined ? { name } : { name, namespace };
     const [roles, bindings] =
       namespace === undefined ? [ClusterRole, ClusterRoleBinding] : [Role, RoleBinding];
@@ -36,5 +36,6 @@ export async function addRoles(lab: OpenLab, additions: readonly AddedBinding[])
     }
     const roleRef = { apiGroup, kind: roles.kind, name: role };
     await unlessThere(client.create<RoleBinding>(bindings, { metadata, roleRef, subjects: [...subjects] }));
-  }
+  };
+  await Promise.all(additions.map(add));
 }

@@ -90,10 +90,12 @@ export async function chooseParts(
     );
   requireFiles({ extraArgs, componentMounts }, wanted);
   const versions: Partial<Record<Part, ProgramVersion>> = {};
-  for (const part of PARTS) {
-    const version = await checkArgs(part, upstream[part], extraArgs[part]);
-    if (version !== undefined) versions[part] = version;
-  }
+  await Promise.all(
+    PARTS.map(async (part) => {
+      const version = await checkArgs(part, upstream[part], extraArgs[part]);
+      if (version !== undefined) versions[part] = version;
+    }),
+  );
   for (const warning of checkVersions(versions, extraArgs)) warn(`warning: ${warning}`);
   if (current === undefined && store !== undefined) await requireUnusedStore(store);
   return {

@@ -29,10 +29,12 @@ export function withoutStandby(members: readonly MemberPlan[]): Record<'needed' 
 }
 
 /**
- * Returns the members that can start immediately. If the lab runs the upstream API server, the other members must wait until the lab's RBAC
- * roles have been created.
+ * Returns the members that can start immediately. If the lab runs the upstream API server, the controllers and
+ * the scheduler wait for the RBAC roles, because upstream's exit without them. The others retry.
  */
 export function firstToStart(plan: LabPlan, needed: readonly MemberPlan[]): readonly MemberPlan[] {
   if (describeLab(plan).hasBuiltInRoles) return needed;
-  return needed.filter(({ kind }) => kind === 'etcd' || kind === 'apiserver' || kind === 'lb');
+  return needed.filter(
+    ({ kind }) => kind !== 'scheduler' && kind !== 'controller-manager' && kind !== 'addons',
+  );
 }
