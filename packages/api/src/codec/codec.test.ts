@@ -219,6 +219,15 @@ describe('JSON bodies', () => {
 });
 
 describe('YAML bodies', () => {
+  test('a value that only resembles a number is a string, as in go-yaml', () => {
+    const strings = `. -. +. _ ._ ._5 .5_ e1 -E5 .e1 0x_ -0b_ 12e4567 0x1${'0'.repeat(16)}`.split(' ');
+    assert.deepEqual(parseYaml(`[${strings.join(', ')}]`).value, strings);
+    assert.deepEqual(
+      parseYaml('[0_, 1_000, 1., .5, -.5, .2_5, 1e3, 1.e1, 0x_f, -0b11, 0644, -.inf, .nan]').value,
+      [0, 1000, 1, 0.5, -0.5, 0.25, 1000, 10, 15, -3, 420, -Infinity, NaN],
+    );
+  });
+
   test('a YAML body is parsed as in Kubernetes: an unquoted yes is true, and a quoted date stays a string', () => {
     const text =
       'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}\nimmutable: yes\ndata:\n  when: "2024-01-01"\n';

@@ -9,6 +9,7 @@ import type * as Yaml from 'yaml';
 import { DecodeError } from '../schema/decode-error.ts';
 import { NESTING_MAX, type Parsed } from './json.ts';
 import { exactYamlInteger } from './large-integers.ts';
+import { kubernetesTags } from './yaml-tags.ts';
 
 /** Protects against documents that become huge when their aliases are expanded. */
 const ALIASES_MAX = 100;
@@ -34,7 +35,7 @@ export function* parseYamlDocuments(text: string): Generator<Parsed> {
   // The library's own check for duplicate keys takes quadratic time, so it is turned off.
   const options = {
     version: '1.1',
-    customTags: withoutTimes,
+    customTags: kubernetesTags,
     logLevel: 'silent',
     uniqueKeys: false,
     intAsBigInt: true,
@@ -96,15 +97,6 @@ function duplicateKeys(document: Yaml.Document, lines: Yaml.LineCounter): string
     },
   });
   return found;
-}
-
-/** Removes the timestamp and base-60 tags, because Kubernetes parses dates and values such as `10:30` as strings. */
-function withoutTimes(tags: Yaml.Tags): Yaml.Tags {
-  return tags.filter((tag) => {
-    if (typeof tag === 'string') return true;
-    const format = 'format' in tag ? tag.format : undefined;
-    return tag.tag !== 'tag:yaml.org,2002:timestamp' && format !== 'TIME';
-  });
 }
 
 function yamlError(error: unknown): DecodeError {

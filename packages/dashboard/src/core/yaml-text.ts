@@ -1,5 +1,6 @@
 /** Reads and writes YAML as the API server does, and keeps the positions that an editor needs. */
-import { type Document, parseAllDocuments, stringify, type Tags, visit } from 'yaml';
+import { kubernetesTags } from '@kubelab/api/yaml-tags';
+import { type Document, parseAllDocuments, stringify, visit } from 'yaml';
 
 /** An error in a text. Lines start at 1. */
 export interface TextProblem {
@@ -7,7 +8,7 @@ export interface TextProblem {
   readonly text: string;
 }
 
-const OPTIONS = { version: '1.1', customTags: withoutTimes } as const;
+const OPTIONS = { version: '1.1', customTags: kubernetesTags } as const;
 
 /** Parses YAML 1.1, but dates stay text, `10:30` is not a number, and large integers keep every digit. */
 export function readDocuments(text: string): Document[] {
@@ -19,10 +20,6 @@ export function readDocuments(text: string): Document[] {
       Scalar(_, node) {
         if (typeof node.value === 'bigint' && Number.isSafeInteger(Number(node.value)))
           node.value = Number(node.value);
-
-        // The library reads `.` and `e1` as NaN, but for kubectl they are text.
-        if (Number.isNaN(node.value) && !/^\.nan$/i.test(node.source ?? ''))
-          [node.value, node.type] = [node.source, 'QUOTE_DOUBLE'];
       },
     });
   return documents;
@@ -62,11 +59,4 @@ export function syntaxProblems(text: string): TextProblem[] {
 
 export function lineAt(text: string, offset: number): number {
   return text.slice(0, offset).split('\n').length;
-}
-
-function withoutTimes(tags: Tags): Tags {
-  const isTime = (tag: Tags[number]) =>
-    typeof tag !== 'string' &&
-    (tag.tag === 'tag:yaml.org,2002:timestamp' || ('format' in tag && tag.format === 'TIME'));
-  return tags.filter((tag) => !isTime(tag));
 }
