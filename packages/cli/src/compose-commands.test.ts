@@ -36,3 +36,15 @@ test('under Compose, "why" names a command that works for a full disk', () => {
   const { explanation } = withFullDisk(found, { cause: 'disk-full', answer: '', evidence: [], next });
   assert.equal(explanation?.next, 'Run `docker compose run --rm kubelab evict web -n shop`.');
 });
+
+test('under Compose, every command of a pipeline or a list is rewritten, and only once', (t) => {
+  const advice = (piped: string, last: string) =>
+    `Run \`${piped}kubectl patch a -p '{"b":1}' | ${piped}kubectl replace -f - && ${last}kubelab status\`.`;
+  const outside = advice('docker compose run --rm -T ', 'docker compose run --rm ');
+  assert.equal(asCalled(advice('', '')), outside);
+  assert.equal(asCalled(outside), outside);
+
+  process.env.KUBELAB_COMPOSE_SHELL = '1';
+  t.after(() => delete process.env.KUBELAB_COMPOSE_SHELL);
+  assert.equal(asCalled(advice('', '')), advice('', ''));
+});

@@ -7,7 +7,7 @@ import { attempt, harmless } from '@kubelab/component-base/errors';
 import { shellQuote } from '@kubelab/component-base/shell-quote';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { KUBELAB, mountedProject } from '@kubelab/lab/self';
-import { COMPOSE_KUBELAB, commandFor } from '@kubelab/ui-common/commands';
+import { COMPOSE_KUBELAB, commandsFor } from '@kubelab/ui-common/commands';
 import { nameFlag } from './core/text.ts';
 import type { Reporter, Step } from './reporter.ts';
 
@@ -38,15 +38,19 @@ export function forCompose(message: string): string {
   const project = mountedProject();
   if (project === undefined) return message;
   return message
-    .replaceAll(/(?<=["`])(kubelab|kubectl) [a-z<-][^"`]*/g, commandInCompose)
+    .replaceAll(/`([^`]+)`|(?<=")(?:kubelab|kubectl) [a-z<-][^"`]*/g, (quoted, span?: string) =>
+      span === undefined ? commandInCompose(quoted) : `\`${commandInCompose(span)}\``,
+    )
     .replaceAll(new RegExp(`(?<![\\w./-])${project}/`, 'g'), '');
 }
 
 /** In Compose's tool containers, rewrites a command line for the user's terminal. */
 export function commandInCompose(command: string): string {
   if (mountedProject() === undefined) return command;
-  const outside = commandFor({ lab: 'lab', launcher: COMPOSE_KUBELAB }, command);
-  return isComposeShell() ? outside.replace(/^docker compose run --rm (-T )?/, '') : outside;
+  const outside = commandsFor({ lab: 'lab', launcher: COMPOSE_KUBELAB }, command);
+  return isComposeShell()
+    ? outside.replaceAll(/docker compose run --rm (-T )?(?=kubelab |kubectl )/g, '')
+    : outside;
 }
 
 const isComposeShell = () => process.env.KUBELAB_COMPOSE_SHELL !== undefined;
