@@ -40,3 +40,11 @@ test('every command of a pipeline or a list acts on the lab, and quoted text sta
   ])
     assert.equal(commandsFor(shop, command), commandFor(shop, command));
 });
+
+test('under Compose, advice never acts on another lab than it names, and never loses flags', () => {
+  const compose = { lab: 'lab', launcher: COMPOSE_KUBELAB };
+  assert.equal(commandFor(compose, 'kubelab down --name lab'), 'docker compose down -v');
+  assert.equal(commandFor(compose, 'kubelab up --name lab'), 'docker compose up -d');
+  for (const words of ['down --name lab2', 'up --like kubeadm --name kubeadm', 'up --nodes 1 --etcd 1'])
+    assert.equal(commandFor(compose, `kubelab ${words}`), `./kubelab ${words}`);
+});

@@ -18,9 +18,7 @@ export function commandFor({ lab, launcher }: CommandTarget, command: string): s
   const [, program, rest = ''] = /^(kubelab|kubectl)( .*)$/s.exec(command) ?? [];
   if (program === undefined) return command;
   if (launcher === COMPOSE_KUBELAB) {
-    if (/^kubelab up\b/.test(command))
-      return `docker compose up -d${command.includes(' --nodes') ? ' node-4' : ''}`;
-    if (/^kubelab down\b/.test(command)) return 'docker compose down -v';
+    if (/^kubelab (up|down)\b/.test(command)) return upOrDownInCompose(lab, command);
     // Compose cannot allocate a terminal for a command that reads a here-document.
     return `${COMPOSE_RUN}${/^.* <</.test(command) ? ' -T' : ''} ${command}`;
   }
@@ -28,6 +26,14 @@ export function commandFor({ lab, launcher }: CommandTarget, command: string): s
   const name = lab === 'lab' ? '' : ` --name ${lab}`;
   if (program === 'kubectl') return `${launcher} kubectl${name}${rest}`;
   return launcher + rest.replace(/(?= -- )|$/, name);
+}
+
+/** Compose has no equivalent for other labs or other flags, so those need the checkout's launcher. */
+function upOrDownInCompose(lab: string, command: string): string {
+  const unnamed = command.replace(/ --name[ =](\S+)/, (flag, name) => (name === lab ? '' : flag));
+  if (unnamed === 'kubelab down') return 'docker compose down -v';
+  if (unnamed === 'kubelab up') return 'docker compose up -d';
+  return /^kubelab up --nodes \S+$/.test(unnamed) ? 'docker compose up -d node-4' : `./${command}`;
 }
 
 /** Matches quoted text, an escaped character, a here-document, or an operator between two commands. */
