@@ -13,7 +13,12 @@ import { withDurableImages } from './durable-images.ts';
 function createNode(t: TestContext) {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'kubelab-images-'));
   t.after(() => folder.remove());
-  const node = { images: new Map<string, string>(), calls: [] as string[], hasRunningPod: false };
+  const node = {
+    images: new Map<string, string>(),
+    calls: [] as string[],
+    hasRunningPod: false,
+    isFull: false,
+  };
   const runtime = {
     version: async () => 'test://1',
     imageStatus: async (name: string) => (node.images.has(name) ? { id: node.images.get(name) } : undefined),
@@ -21,7 +26,10 @@ function createNode(t: TestContext) {
     listPods: async () => ({ sandboxes: [{ isReady: node.hasRunningPod }] }),
     pullImage: async (name: string) => void node.images.set(name, name.replace(/:.*/, '')),
     removeImage: async (id: string) => void node.calls.push(`remove ${id}`),
-    removeUnusedLayers: async () => void node.calls.push('remove layers'),
+    async removeUnusedLayers() {
+      if (node.isFull) throw new Error('ctr: write meta.db: no space left on device');
+      node.calls.push('remove layers');
+    },
   } as unknown as Runtime;
   const start = (sync: () => Promise<void> = async () => void node.calls.push('sync')) =>
     withDurableImages(runtime, { rootDir: folder.path, log: silentLogger, random: realRandom, sync });
@@ -66,4 +74,18 @@ test('IMAGE-4 if only the kubelet has restarted, the image is synced and kept', 
   await (await node.start()).imageStatus('new:1');
 
   assert.deepEqual([node.calls, node.records()], [['sync'], []]);
+});
+
+test('IMAGE-4 on a full disk the runtime is up, but no image is used until the recovery succeeds', async (t) => {
+  const node = createNode(t);
+  await node.pullUntilPowerFails('new:1');
+  node.isFull = true;
+  const runtime = await node.start();
+
+  assert.equal(await runtime.version(), 'test://1');
+  await assert.rejects(runtime.imageStatus('new:1'), /no space left/);
+
+  node.isFull = false;
+  await runtime.imageStatus('new:1');
+  assert.deepEqual([node.calls.slice(-2), node.records()], [['remove layers', 'sync'], []]);
 });

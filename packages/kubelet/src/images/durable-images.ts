@@ -7,7 +7,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UNSYNCED_IMAGES, type UnsyncedImages } from '@kubelab/api/image-contents';
-import { attempt, logFailure } from '@kubelab/component-base';
+import { attempt, errorMessage, logFailure } from '@kubelab/component-base';
 import { makeFolder, replaceFile, syncFileSystem, syncFolder } from '@kubelab/component-base/durable-files';
 import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
@@ -72,7 +72,11 @@ export async function withDurableImages(runtime: Runtime, options: Options): Pro
     // The kubelet calls this before the node is Ready. A later `kubelab load` would reuse the damaged layers.
     async version() {
       const version = await runtime.version();
-      await recover();
+      await recover().catch((err: unknown) => {
+        // The kubelet has to run in order to free space. The calls below retry before any image is used.
+        if (!/no space left on device|quota exceeded/i.test(errorMessage(err))) throw err;
+        logFailure(log, 'failed to remove incomplete images', err);
+      });
       return version;
     },
     pullImage: (image, ...rest) => unpacking(image, () => runtime.pullImage(image, ...rest)),
