@@ -80,6 +80,9 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
   const oomScoreMin = await lowestOomScore();
   let privileges: ReturnType<typeof privilegedReplacement> | undefined;
   const features = onceWithRetry(() => featuresOf(engine));
+  const recover = onceWithRetry(async () => {
+    if (options.managesNetwork === true) await stopUnusedSandboxes(engine, ours);
+  });
 
   return {
     scheme: 'docker',
@@ -88,6 +91,7 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
 
     features: () => featuresOf(engine),
     async runPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
+      await recover();
       const id = await createFresh(engine, sandboxOptions(config, await pauseImage(), nodeName, oomScoreMin));
       const container = engine.getContainer(id);
       await call(container.start());
@@ -139,8 +143,14 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
 
     updateContainerCpus: (id, cpusetCpus) => call(engine.getContainer(id).update({ CpusetCpus: cpusetCpus })),
 
-    listPods: (podUid) =>
-      listPods(engine, podUid === undefined ? [ours] : [ours, `${LABEL.podUid}=${podUid}`], families()),
+    async listPods(podUid) {
+      await recover();
+      return listPods(
+        engine,
+        podUid === undefined ? [ours] : [ours, `${LABEL.podUid}=${podUid}`],
+        families(),
+      );
+    },
     async listStates(): Promise<readonly StateEntry[]> {
       const found = await call(engine.listContainers({ all: true, filters: { label: [ours] } }));
       for (const id of new Set(pids.keys()).difference(new Set(found.map(({ Id }) => Id)))) pids.delete(id);
@@ -262,6 +272,22 @@ async function createFresh(
     await callUnlessDone(engine.getContainer(must(options.name)).remove({ force: true, v: true }));
     return (await call(engine.createContainer(options))).id;
   }
+}
+
+/**
+ * Stops the sandboxes in which the previous kubelet created no container, so that their pods get new ones. It
+ * may have been killed before it set their routes, and their packets would then bypass the NetworkPolicies.
+ */
+async function stopUnusedSandboxes(engine: Engine, label: string): Promise<void> {
+  const found = await call(engine.listContainers({ all: true, filters: { label: [label] } }));
+  const used = new Set(found.map(({ Labels }) => Labels[LABEL.sandboxId]));
+  const unused = found.filter(
+    ({ Id, Labels, State, HostConfig }) =>
+      isSandbox(Labels) && State === 'running' && HostConfig.NetworkMode !== 'host' && !used.has(Id),
+  );
+  await Promise.all(
+    unused.map(({ Id }) => callUnlessDone(engine.getContainer(Id).stop({ t: PAUSE_STOP_SECONDS }))),
+  );
 }
 
 async function listPods(
