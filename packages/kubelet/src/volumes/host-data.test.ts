@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, readFile, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { hostPathKind } from '@kubelab/api/node-data';
+import { hostPathKind, VOLUME_USERS } from '@kubelab/api/node-data';
 import type { PodObject } from '../core/types.ts';
 import { namesIn } from '../files.ts';
 import { HostData, isOnRoot } from './host-data.ts';
@@ -52,4 +52,15 @@ test('a path is recorded once, when a pod can first write to it, unless it is pa
 test("an application's cache and spool folders are data, but the package manager's are not", () => {
   const paths = ['/var/cache/shop', '/var/spool/mail', '/var/cache', '/var/cache/apt/archives'];
   assert.deepEqual(paths.map(hostPathKind), ['data', 'data', 'node', 'node']);
+});
+
+test('a restarted kubelet writes nothing for a volume that is already in use', async () => {
+  await using folder = await mkdtempDisposable('/tmp/host-data-');
+  const pod = { metadata: { uid: 'a' } } as PodObject;
+  const file = join(folder.path, 'pods/a', VOLUME_USERS, 'v');
+  await new HostData(folder.path, false).use(pod, 'v', undefined);
+  await utimes(file, 0, 0);
+
+  await new HostData(folder.path, false).use(pod, 'v', undefined);
+  assert.equal((await stat(file)).mtimeMs, 0);
 });

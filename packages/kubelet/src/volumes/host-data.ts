@@ -22,7 +22,7 @@ import { harmless, ifMissing } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { mountsWithin } from '@kubelab/component-base/remove-tree';
 import type { PodObject } from '../core/types.ts';
-import { namesIn } from '../files.ts';
+import { namesIn, readState } from '../files.ts';
 import { runCommand } from '../machine/commands.ts';
 
 /** The root file system of a `netns` node consists of several overlays with this source. */
@@ -57,8 +57,11 @@ export class HostData {
 
     const user: VolumeUser = { uid: pod.metadata.uid, path };
     const folder = join(this.#rootDir, 'pods', user.uid, VOLUME_USERS);
+    const text = `${JSON.stringify(user)}\n`;
+    // A restarted kubelet prepares the volumes of running pods again, which must work on a full disk.
+    if ((await readState(join(folder, volume))) === text) return;
     await mkdir(folder, { recursive: true });
-    await writeFile(join(folder, volume), `${JSON.stringify(user)}\n`);
+    await writeFile(join(folder, volume), text);
   }
 
   /** Keeps checking on a temporary root, because a reset or a restore can add data that no pod mounts. */
