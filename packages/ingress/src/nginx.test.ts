@@ -540,6 +540,11 @@ suite('invalid values', () => {
     ['c.test/v1', 'blue'],
   );
   check(
+    'the class kubelab answers 502 if a custom header cannot be sent',
+    ingress('a.test/ blue', { 'custom-headers': 'n/lines' }, OWN),
+    ['a.test/', 502],
+  );
+  check(
     'a value that ingress-nginx ignores has no effect',
     [
       ingress('a.test/app blue', {

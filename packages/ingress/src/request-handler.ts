@@ -71,7 +71,12 @@ export class RequestHandler {
 
     const exchange = { request, response, route, facts, listener };
     const added = routeHeaders(exchange);
-    for (const [name, text] of Object.entries(added)) response.setHeader(name, text);
+    try {
+      for (const [name, text] of Object.entries(added)) response.setHeader(name, text);
+    } catch (error) {
+      this.#options.log.warn('invalid response header', { ingress: route.ingress, err: errorMessage(error) });
+      return say(response, 502, '502 Bad Gateway');
+    }
     const admission = await answerWithoutBackend(exchange, this.#refusals, this.#options.publishedPorts);
     if (admission === undefined) return;
     const { options, http } = route;

@@ -114,9 +114,11 @@ export async function startSite(passwords: string) {
     slices: (key: string) => podsOf(key)?.map(sliceOf) ?? [],
     secret: (key: string) => secrets.get(key),
     configMap: (key: string) =>
-      ({ 'n/headers': { data: { 'X-Team': 'shop' } }, 'n/bad': { data: { 'X.Team': 'shop' } } })[key] as
-        | ConfigMap
-        | undefined,
+      ({
+        'n/headers': { data: { 'X-Team': 'shop' } },
+        'n/lines': { data: { 'X-Team': 'shop\n' } },
+        'n/bad': { data: { 'X.Team': 'shop' } },
+      })[key] as ConfigMap | undefined,
   };
 
   let table: RouteTable;
