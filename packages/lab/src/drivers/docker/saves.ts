@@ -54,7 +54,7 @@ export async function placesInContainers(nodes: readonly NodeContainer[]): Promi
 }
 
 async function filesOf(
-  { name, container, isRunning }: NodeContainer,
+  { container, isRunning, hosted }: NodeContainer,
   via: readonly string[],
 ): Promise<NodeFiles> {
   const [mounts, mountInfo] = await Promise.all([
@@ -62,13 +62,28 @@ async function filesOf(
     run([...via, 'cat', '/proc/self/mountinfo']),
   ]);
   // The engine knows the mounts better than the plan does, because Compose can add others.
-  const hostMounts = (JSON.parse(mounts) as { Type: string; Source: string; Destination: string }[])
-    .filter(({ Type, Source }) => Type === 'bind' && !Source.endsWith(`/data/${name}${NODE_MANIFESTS}`))
-    .map(({ Destination }) => Destination);
+  const hostMounts = hostMountsOf(JSON.parse(mounts) as Mount[], hosted);
 
   const hides = async (path: string) =>
     (await docker('diff', container)).split('\n').some((line) => line.startsWith(`A ${path}/`));
   return { via, hostMounts, mountInfo, locate: (rest) => ({ root: '', rest }), ...(!isRunning && { hides }) };
+}
+
+interface Mount {
+  readonly Type: string;
+  readonly Destination: string;
+}
+
+/**
+ * Returns where the user's files are mounted. A control-plane node's `/etc/kubernetes` belongs to the lab. Its
+ * source does not identify it, because Docker Desktop rewrites that path.
+ */
+export function hostMountsOf(mounts: readonly Mount[], hosted: readonly string[]): string[] {
+  return mounts
+    .filter(
+      ({ Type, Destination }) => Type === 'bind' && !(hosted.length > 0 && Destination === NODE_MANIFESTS),
+    )
+    .map(({ Destination }) => Destination);
 }
 
 /** Kills controller managers and schedulers, and returns the function that starts them again. */
