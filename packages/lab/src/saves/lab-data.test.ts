@@ -30,11 +30,14 @@ const podSpec = (path: string, readOnly = false) => ({
 });
 
 /** A node whose root file system is a folder. `mounts` are the host's, and `points` are other file systems. */
-async function fakeNode(t: TestContext, { mounts = [] as string[], points = [] as string[] } = {}) {
+async function fakeNode(
+  t: TestContext,
+  { mounts = [] as string[], points = [] as string[], type = 'tmpfs' } = {},
+) {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-data-'));
   t.after(() => rm(home, { recursive: true }));
   const [root, kubelet] = [join(home, "a node's root"), join(home, 'kubelet')];
-  const mountInfo = points.map((point) => `1 1 0:1 / ${point} rw - tmpfs tmpfs rw`).join('\n');
+  const mountInfo = points.map((point) => `1 1 0:1 / ${point} rw - ${type} source rw`).join('\n');
   const place: Place = {
     name: 'node-1',
     path: join(kubelet, 'volumes'),
@@ -131,6 +134,19 @@ suite("a lab's data", { skip: process.platform !== 'linux' && 'needs Linux' }, (
     });
     for (const { archive } of save.copy.folders ?? [])
       assert.doesNotMatch(readFileSync(join(save.folder, archive), 'latin1'), /first/);
+  });
+
+  test('DATA-1 a network share at or above a volume is neither read nor changed', async (t) => {
+    const node = await fakeNode(t, { points: ['/mnt/a', '/mnt/b', '/etc/kubernetes'], type: 'nfs4' });
+    const shared = (text: string) => ({ '/mnt/a/file': text, '/mnt/b/pv/file': text });
+    const manifest = `${MANIFESTS}/web.yaml`;
+    node.write({ ...shared('first'), [manifest]: 'saved' });
+    node.record('/mnt/a');
+    const save = await node.save([object('PersistentVolume', { local: { path: '/mnt/b/pv' } })]);
+
+    node.write({ ...shared('second'), [manifest]: 'damaged' });
+    await node.reset(save);
+    assert.deepEqual(node.files(), { ...shared('second'), [manifest]: 'saved' });
   });
 
   test('DATA-1 a mount of the host is left alone if its path leads through a symbolic link', async (t) => {

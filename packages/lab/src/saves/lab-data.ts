@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import {
   HOST_PATH_RECORDS,
   type HostPathRecord,
+  hostPathKind,
   KEPT_FILES,
   MANIFESTS,
   VOLUME_USERS,
@@ -118,6 +119,16 @@ async function withRealMounts(place: Place, files: NodeFiles): Promise<NodeFiles
   return { ...files, hostMounts: [...hostMounts, ...real.split('\0').filter(Boolean)] };
 }
 
+const NETWORK_TYPE =
+  / - (nfs4?|cifs|smb3|ceph|9p|virtiofs|lustre|fuse\.(sshfs|glusterfs|ceph-fuse|rclone|s3fs)) /;
+
+/** DATA-1: the files of a share that was mounted by hand are outside the lab, like those of a host mount. */
+function networkShares(mountInfo: string): string[] {
+  const lines = mountInfo.split('\n').filter((line) => NETWORK_TYPE.test(line));
+  // The node's own folders, such as /etc/kubernetes, can reach it through such a file system too.
+  return mountsWithin(lines.join('\n'), '').filter((point) => point !== '' && hostPathKind(point) !== 'node');
+}
+
 class OpenNode {
   readonly layout: NodeLayout;
   readonly #place: Place;
@@ -125,7 +136,8 @@ class OpenNode {
 
   constructor({ place, records }: PlaceData, files: NodeFiles, ownManifests: readonly string[]) {
     const mountPoints = mountsWithin(files.mountInfo, '').filter((point) => point.length > 1);
-    this.layout = { records, hostMounts: files.hostMounts, mountPoints, ownManifests };
+    const hostMounts = [...files.hostMounts, ...networkShares(files.mountInfo)];
+    this.layout = { records, hostMounts, mountPoints, ownManifests };
     this.#place = place;
     this.#files = files;
   }
