@@ -17,20 +17,29 @@ case $tool in
   kubelab) set -- sh /kubelab/images/member.sh kubelab "$@" ;;
   kubectl) set -- kubectl "$@" ;;
   shell)
-    printf '#!/bin/sh\nexec sh /kubelab/images/member.sh kubelab "$@"\n' >/usr/local/bin/kubelab
-    printf '#!/bin/sh\nexec kubelab helm "$@"\n' >/usr/local/bin/helm
-    chmod 755 /usr/local/bin/kubelab /usr/local/bin/helm
+    prefix=/usr/local rc=/etc/bash.bashrc
+    # With "docker compose run --user", the image's folders are not writable.
+    if [ "$(id -u)" != 0 ]; then
+      prefix=$(mktemp -d)
+      rc=$prefix/bashrc PATH=$prefix/bin:$PATH
+      mkdir "$prefix/bin"
+      echo '[ ! -f ~/.bashrc ] || . ~/.bashrc' >"$rc"
+      [ $# -gt 0 ] || set -- bash --rcfile "$rc"
+    fi
+    printf '#!/bin/sh\nexec sh /kubelab/images/member.sh kubelab "$@"\n' >"$prefix/bin/kubelab"
+    printf '#!/bin/sh\nexec kubelab helm "$@"\n' >"$prefix/bin/helm"
+    chmod 755 "$prefix/bin/kubelab" "$prefix/bin/helm"
     # Helm may not be downloaded yet, so its completion is loaded at the first Tab.
-    mkdir -p /usr/local/share/bash-completion/completions
-    echo 'eval "$(helm completion bash </dev/null 2>/dev/null)"' >/usr/local/share/bash-completion/completions/helm
-    cat >>/etc/bash.bashrc <<'RC'
+    mkdir -p "$prefix/share/bash-completion/completions"
+    echo 'eval "$(helm completion bash </dev/null 2>/dev/null)"' >"$prefix/share/bash-completion/completions/helm"
+    cat >>"$rc" <<'RC'
 . /usr/share/bash-completion/bash_completion
 eval "$(kubectl completion bash)"
 . /kubelab/packages/cli/src/completion/shells/kubelab.bash
 PS1='kubelab:\w\$ '
 RC
     # The second variable keeps "kubelab helm" from taking the script above for an installed Helm.
-    export KUBELAB_COMPOSE_SHELL=1 KUBELAB_HELM_CALLED=/usr/local/bin/helm
+    export KUBELAB_COMPOSE_SHELL=1 KUBELAB_HELM_CALLED="$prefix/bin/helm"
     [ $# -gt 0 ] || set -- bash
     ;;
 esac
