@@ -177,6 +177,19 @@ suite('the board', { skip: browserPath === undefined && 'no Chromium on PATH', t
     await page.getByRole('navigation', { name: 'Main navigation' }).waitFor();
   });
 
+  test('a token that loses its permissions in the past can return to the present', async (t) => {
+    t.after(() => signIn(page, undefined));
+    await signIn(page, await tokenOf('past', ['clusterrolebinding', 'past', '--clusterrole=cluster-admin']));
+    await go('#/');
+    await page.getByLabel('Point in time').press('ArrowLeft');
+    await page.locator('.time-shown', { hasText: 'revision' }).waitFor();
+
+    await lab.kubectlOk(['delete', 'clusterrolebinding', 'past']);
+    await button('Go back here').waitFor({ state: 'detached', timeout: WAIT_MS });
+    await button('Live').click();
+    await page.locator('.time').waitFor({ state: 'detached', timeout: WAIT_MS });
+  });
+
   test('the board and the etcd view report a member that is cut off, a new leader and a lost quorum', async () => {
     const leader =
       (await lab.status()).members.find(({ kind, role }) => kind === 'etcd' && role === 'leader')?.name ?? '';

@@ -99,7 +99,8 @@ export function TimeBar() {
     setAsking(false);
     setNote(done);
   };
-  if (!mayLookBack) return null;
+  // A user who loses the permission still needs the Live button to return to the present.
+  if (!mayLookBack && !isPast) return null;
   return (
     <footer class={`time${isPast ? ' is-past' : ''}`} aria-label="Time">
       {isComparing && isFound && <Changes at={at} onClose={() => setComparing(false)} />}
