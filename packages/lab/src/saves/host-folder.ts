@@ -51,6 +51,10 @@ elif [ -f "$path" ]; then
 fi
 [ "$type" != any ] || [ ! -e "$path" ] || sync -f "$path"`;
 
+const ENTRIES = `${RESOLVE}if [ -d "$path" ]; then find "$path" -mindepth 1 -maxdepth 1 -printf '%f\\0'
+elif [ -s "$path" ]; then printf .
+fi`;
+
 export interface FolderAddress {
   readonly node: string;
   /** The path as the node's pods name it. */
@@ -84,6 +88,11 @@ export class HostFolder {
     if (type !== 'folder' && type !== 'file') return undefined;
     const emptiness = { hasNoFiles: !contents.includes('file'), isEmpty: contents === '' };
     return { digest: line.slice(0, 64), ...emptiness, ...(type === 'file' && { isFile: true }) };
+  }
+
+  /** Returns the names in a folder, or `['.']` for a file that is not empty. */
+  async entries(): Promise<string[]> {
+    return (await this.#run(ENTRIES, [])).split('\0').filter(Boolean);
   }
 
   pack({ isFile }: Pick<FolderState, 'isFile'>, archive: string): Promise<void> {

@@ -246,6 +246,23 @@ suite("a lab's data", { skip: process.platform !== 'linux' && 'needs Linux' }, (
     ]);
   });
 
+  test('files that no pod has written survive a reset to a later save and then to an earlier one', async (t) => {
+    const node = await fakeNode(t);
+    const prepared = { '/pv/a': 'mine', '/pv/b/c': 'mine', '/srv/one.conf': 'mine' };
+    node.write(prepared);
+    const earlier = await node.save();
+    const later = await node.save(
+      ['/pv', '/srv/one.conf'].map((path) => object('PersistentVolume', { local: { path } })),
+    );
+
+    rmSync(`${node.root}/pv/a`);
+    node.write({ '/srv/one.conf': 'damaged' });
+    await node.reset(later);
+    node.write({ '/pv/of-a-pod': 'later' });
+    assert.deepEqual((await node.reset(earlier)).left, ['node-1:/pv', 'node-1:/srv/one.conf']);
+    assert.deepEqual(node.files(), prepared);
+  });
+
   test("kept files are read from the kubelet's folder", async (t) => {
     const node = await fakeNode(t, { points: ['/pv'] });
     const file = join(node.home, 'kubelet/host-files/pv/x/a');

@@ -43,6 +43,8 @@ exit 0`;
 /** Writes a record durably, unless the kubelet has written one. */
 const ADD_RECORD = `[ ! -e "$0" ] || exit 0
 mkdir -p "\${0%/*}" && printf '%s\\n' "$1" >"$0.new" && sync "$0.new" && mv "$0.new" "$0" && sync -f "$0"`;
+/** A record is passed as one argument, which Linux limits to 128 KiB. A larger folder is kept as a whole. */
+const ENTRIES_BYTES_MAX = 64 * 1024;
 
 /** The data on one node, or in the shared folder. */
 export class PlaceData {
@@ -101,10 +103,14 @@ export class PlaceData {
   }
 
   /** Records a path that was restored, so that it counts as data before any pod has mounted it. */
-  async addRecord(path: string): Promise<void> {
+  async addRecord(folder: HostFolder): Promise<void> {
+    const { path } = folder;
     if (path === MANIFESTS || this.records.some((record) => record.path === path)) return;
     const name = `${createHash('sha256').update(path).digest('hex')}.json`;
-    const record: HostPathRecord = { path, before: [] };
+    // No pod is known to have written these files, so a reset to an earlier save must keep them.
+    const entries = await folder.entries();
+    const fits = Buffer.byteLength(JSON.stringify(entries)) <= ENTRIES_BYTES_MAX;
+    const record: HostPathRecord = { path, before: fits ? entries : ['.'] };
     const file = join(dirname(this.place.path), HOST_PATH_RECORDS, name);
     await runAt(this.place, ['sh', '-c', ADD_RECORD, file, JSON.stringify(record)]);
   }

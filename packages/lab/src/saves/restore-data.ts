@@ -77,7 +77,7 @@ export class DataRestore implements AsyncDisposable {
       for (const { folder, saved } of inOrder) {
         if (saved === undefined) continue;
         await folder.unpack(saved, join(this.#source, saved.archive));
-        await data.addRecord(folder.path);
+        await data.addRecord(folder);
       }
       return [];
     });
