@@ -1,4 +1,4 @@
-/** Adapts the YAML 1.1 schema of the `yaml` library to go-yaml, which Kubernetes uses. Also runs in a browser. */
+/** Adapts the `yaml` library's YAML 1.1 schema to go-yaml, which Kubernetes uses. Runs in browsers too. */
 import type { ScalarTag, Tags } from 'yaml';
 
 /** Use as `customTags`. Dates, `10:30` and values that only resemble numbers are parsed as strings. */
@@ -22,7 +22,7 @@ function onlyNumbers(tag: ScalarTag): ScalarTag {
   };
 }
 
-/** The library's patterns also match values without digits (`.`, `e1`, `0x_`) and out of range (`12e4567`). */
+/** The library also matches values without digits (`.`, `e1`, `0x_`) and out of range (`12e4567`). */
 function isNumber(source: string): boolean {
   if (/^[-+]?\.(inf|nan)$/i.test(source)) return true;
   // After a leading dot, go-yaml only accepts an underscore between two digits.

@@ -75,8 +75,8 @@ interface Mount {
 }
 
 /**
- * Returns where the user's files are mounted. A control-plane node's `/etc/kubernetes` belongs to the lab. Its
- * source does not identify it, because Docker Desktop rewrites that path.
+ * Returns where the user's files are mounted. A control-plane node's `/etc/kubernetes` belongs to the lab.
+ * Its source does not identify it, because Docker Desktop rewrites that path.
  */
 export function hostMountsOf(mounts: readonly Mount[], hosted: readonly string[]): string[] {
   return mounts
