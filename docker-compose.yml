@@ -9,7 +9,7 @@
 # Behind a proxy, or without a registry: docs/image.md.
 services:
   init:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     build:
       context: .
@@ -37,9 +37,9 @@ services:
       - .:/project
       - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   etcd-1:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-1-1
     hostname: etcd-1
@@ -84,9 +84,9 @@ services:
       - ./lab/members/etcd-1:/etc/kubelab:ro
       - etcd-1:/var/lib/kubelab
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   etcd-2:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-2-1
     hostname: etcd-2
@@ -131,9 +131,9 @@ services:
       - ./lab/members/etcd-2:/etc/kubelab:ro
       - etcd-2:/var/lib/kubelab
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   etcd-3:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-3-1
     hostname: etcd-3
@@ -178,9 +178,9 @@ services:
       - ./lab/members/etcd-3:/etc/kubelab:ro
       - etcd-3:/var/lib/kubelab
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   apiserver-1:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-1-1
     hostname: apiserver-1
@@ -233,9 +233,9 @@ services:
     volumes:
       - ./lab/members/apiserver-1:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   apiserver-2:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-2-1
     hostname: apiserver-2
@@ -288,9 +288,9 @@ services:
     volumes:
       - ./lab/members/apiserver-2:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   lb-1:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-lb-1-1
     hostname: lb-1
@@ -323,9 +323,9 @@ services:
     volumes:
       - ./lab/members/lb-1:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   images-1:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-images-1-1
     hostname: images-1
@@ -370,9 +370,9 @@ services:
       - ./lab/image-cache:/var/cache/kubelab-images
       - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   node-1:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-1-1
     hostname: node-1
@@ -453,9 +453,9 @@ services:
       - node-1_tmp:/tmp
       - node-1_var:/var
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   node-2:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-2-1
     hostname: node-2
@@ -536,9 +536,9 @@ services:
       - node-2_tmp:/tmp
       - node-2_var:/var
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   node-3:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-3-1
     hostname: node-3
@@ -619,9 +619,9 @@ services:
       - node-3_tmp:/tmp
       - node-3_var:/var
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   node-4:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-4-1
     profiles:
@@ -704,9 +704,9 @@ services:
       - node-4_tmp:/tmp
       - node-4_var:/var
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   node-5:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-5-1
     profiles:
@@ -789,9 +789,9 @@ services:
       - node-5_tmp:/tmp
       - node-5_var:/var
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   controller-manager-1:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-1-1
     hostname: controller-manager-1
@@ -840,9 +840,9 @@ services:
     volumes:
       - ./lab/members/controller-manager-1:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   controller-manager-2:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-2-1
     hostname: controller-manager-2
@@ -891,9 +891,9 @@ services:
     volumes:
       - ./lab/members/controller-manager-2:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   scheduler-1:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-1-1
     hostname: scheduler-1
@@ -924,9 +924,9 @@ services:
     volumes:
       - ./lab/members/scheduler-1:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   scheduler-2:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-2-1
     hostname: scheduler-2
@@ -957,9 +957,9 @@ services:
     volumes:
       - ./lab/members/scheduler-2:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   dashboard-1:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-dashboard-1-1
     hostname: dashboard-1
@@ -995,9 +995,9 @@ services:
     volumes:
       - ./lab/members/dashboard-1:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   publisher:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     network_mode: host
     userns_mode: host
@@ -1022,9 +1022,9 @@ services:
     volumes:
       - ./lab/members/images-1:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   kubectl:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     profiles:
       - tools
@@ -1044,9 +1044,9 @@ services:
     security_opt:
       - label=disable
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   kubelab:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     profiles:
       - tools
@@ -1075,9 +1075,9 @@ services:
       - label=disable
     network_mode: host
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
   shell:
-    image: kubelab:0.7.0-4e658e49
+    image: kubelab:0.8.0-4e658e49
     pull_policy: never
     profiles:
       - tools
@@ -1106,7 +1106,7 @@ services:
       - label=disable
     network_mode: host
     labels:
-      kubelab.version: 0.7.0
+      kubelab.version: 0.8.0
 volumes:
   etcd-1: {}
   etcd-2: {}
