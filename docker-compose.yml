@@ -9,7 +9,7 @@
 # Behind a proxy, or without a registry: docs/image.md.
 services:
   init:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     build:
       context: .
@@ -39,7 +39,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   etcd-1:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-1-1
     hostname: etcd-1
@@ -49,6 +49,7 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -86,7 +87,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   etcd-2:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-2-1
     hostname: etcd-2
@@ -96,6 +97,7 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -133,7 +135,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   etcd-3:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-3-1
     hostname: etcd-3
@@ -143,6 +145,7 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -180,7 +183,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   apiserver-1:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-1-1
     hostname: apiserver-1
@@ -188,6 +191,7 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -235,7 +239,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   apiserver-2:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-2-1
     hostname: apiserver-2
@@ -243,6 +247,7 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -290,7 +295,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   lb-1:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-lb-1-1
     hostname: lb-1
@@ -300,6 +305,7 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -325,7 +331,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   images-1:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-images-1-1
     hostname: images-1
@@ -333,6 +339,7 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -372,7 +379,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   node-1:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-1-1
     hostname: node-1
@@ -382,6 +389,7 @@ services:
       - seccomp=unconfined
       - apparmor=unconfined
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -455,7 +463,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   node-2:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-2-1
     hostname: node-2
@@ -465,6 +473,7 @@ services:
       - seccomp=unconfined
       - apparmor=unconfined
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -538,7 +547,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   node-3:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-3-1
     hostname: node-3
@@ -548,6 +557,7 @@ services:
       - seccomp=unconfined
       - apparmor=unconfined
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -621,7 +631,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   node-4:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-4-1
     profiles:
@@ -633,6 +643,7 @@ services:
       - seccomp=unconfined
       - apparmor=unconfined
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -706,7 +717,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   node-5:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-5-1
     profiles:
@@ -718,6 +729,7 @@ services:
       - seccomp=unconfined
       - apparmor=unconfined
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -791,7 +803,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   controller-manager-1:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-1-1
     hostname: controller-manager-1
@@ -801,6 +813,7 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -842,7 +855,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   controller-manager-2:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-2-1
     hostname: controller-manager-2
@@ -852,6 +865,7 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -893,7 +907,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   scheduler-1:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-1-1
     hostname: scheduler-1
@@ -903,6 +917,7 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -926,7 +941,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   scheduler-2:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-2-1
     hostname: scheduler-2
@@ -936,6 +951,7 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -959,7 +975,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   dashboard-1:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-dashboard-1-1
     hostname: dashboard-1
@@ -969,6 +985,7 @@ services:
     security_opt:
       - label=disable
     stop_grace_period: 20s
+    cpu_shares: 4096
     logging:
       driver: json-file
       options:
@@ -997,7 +1014,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   publisher:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     network_mode: host
     userns_mode: host
@@ -1024,7 +1041,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   kubectl:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     profiles:
       - tools
@@ -1046,7 +1063,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   kubelab:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     profiles:
       - tools
@@ -1077,7 +1094,7 @@ services:
     labels:
       kubelab.version: 0.8.0
   shell:
-    image: kubelab:0.8.0-4e658e49
+    image: kubelab:0.8.0-aa769e92
     pull_policy: never
     profiles:
       - tools

@@ -7,6 +7,7 @@ import { COMPOSE_PUBLISHER } from '../core/publishing.ts';
 import { POD_CAPABILITIES } from '../drivers/docker/capabilities.ts';
 import {
   CONTAINER_PATHS,
+  CPU_SHARES,
   DNS_OPTION,
   IMAGE_CACHE,
   IMAGE_CACHE_VARIABLES,
@@ -242,6 +243,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
     restart: 'unless-stopped',
     security_opt: [WITHOUT_SELINUX_LABEL],
     stop_grace_period: '20s',
+    cpu_shares: CPU_SHARES,
     logging: { driver: 'json-file', options: { ...LOG_LIMITS } },
     depends_on: dependencies(plan, member),
     ...ports(member),

@@ -189,6 +189,7 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
     sharing.flatMap((each) => ['--network-alias', each.name]),
     // The engine restarts a container that exits, unless it was stopped or killed on request.
     ['--restart', 'unless-stopped', '--stop-timeout', '20'],
+    ['--cpu-shares', String(CPU_SHARES)],
     ['--log-driver', 'json-file'],
     Object.entries(LOG_LIMITS).flatMap(([name, value]) => ['--log-opt', `${name}=${value}`]),
     sharing.flatMap((each) => ownFolder(context.config(each.name), containerPaths(each).config, 'readonly')),
@@ -375,3 +376,8 @@ function nodeWords(plan: LabPlan, member: MemberPlan, context: ContainerContext)
 export const IPV6_SYSCTLS = { 'net.ipv6.conf.all.disable_ipv6': '0' } as const;
 
 const CPU_PERIOD_US = 100_000;
+/**
+ * Four times the default weight, as with the `netns` driver. Beside busy containers, the default delays the
+ * heartbeats of all nodes, and a dead node then cannot be told from a slow one.
+ */
+export const CPU_SHARES = 4096;
