@@ -27,7 +27,8 @@ export interface ImageSource {
   lookUp(image: string, scope?: ImageScope): Promise<ImageCopy | string | undefined>;
   /** Reports whether the copy came from the image's registry, which may have a newer one by now. */
   isFromRegistry?(image: string): Promise<boolean>;
-  archive(image: string, scope?: ImageScope): Promise<Readable>;
+  /** The layers may have the compression that `accept` names. */
+  archive(image: string, scope?: ImageScope, accept?: 'zstd'): Promise<Readable>;
   readonly cache?: ImageCache;
 }
 
@@ -69,4 +70,10 @@ export interface ImageCache {
   download(image: string, digest: string, options: DownloadOptions): Promise<CacheDownload>;
   /** Records what a pull has skipped, for `kubelab cache`. */
   report?(image: string, skipped: readonly string[]): Promise<void>;
+}
+
+/** Reports whether a runtime, such as `docker://20.10.24`, imports layers that are compressed with zstd. */
+export function importsZstd(runtimeVersion: string): boolean {
+  const [, dockerMajor] = /^docker:\/\/(\d+)/.exec(runtimeVersion) ?? [];
+  return dockerMajor === undefined || Number(dockerMajor) >= 23;
 }

@@ -5,7 +5,13 @@ import { errorMessage } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import { NODE_UID, type PullSecret } from '../core/credentials.ts';
 import { registryOf } from '../core/image-names.ts';
-import type { CacheAnswer, ImageCopy, ImageScope, ImageSource } from '../core/image-source.ts';
+import {
+  type CacheAnswer,
+  type ImageCopy,
+  type ImageScope,
+  type ImageSource,
+  importsZstd,
+} from '../core/image-source.ts';
 import { ARCH, type ImageInfo, type OnPullProgress, PULL_SILENCE_MS } from '../core/runtime.ts';
 import type { KubeletFlags } from '../flags.ts';
 import { type CachedPull, CachedPulls, type Skip } from './cached-pull.ts';
@@ -182,7 +188,8 @@ export class ImageFetcher {
       try {
         copy = await this.#copyIn(source, image, scope);
         if (copy === undefined) continue;
-        await runtime.loadImage(await source.archive(image, copy.scope), image);
+        const accept = importsZstd(await runtime.version()) ? 'zstd' : undefined;
+        await runtime.loadImage(await source.archive(image, copy.scope, accept), image);
         const info = await runtime.imageStatus(image);
         if (info === undefined) throw new Error('the loaded archive does not contain the image');
         await records?.recordLoaded(info.id);

@@ -32,10 +32,8 @@ export async function findImageSources(flags: KubeletFlags): Promise<ImageSource
     key: await read(flags['images-client-key']),
   });
   const ca = await read(flags['images-ca-file']);
-  const runtime = isCriEndpoint(flags['container-runtime-endpoint'])
-    ? ({ mirrors: 'ns', accept: 'zstd' } as const)
-    : ({ mirrors: 'cidrs' } as const);
-  return [await serverSource({ endpoint, ca, ...runtime, ...(await identity()), identity }), ...sources];
+  const mirrors = isCriEndpoint(flags['container-runtime-endpoint']) ? 'ns' : 'cidrs';
+  return [await serverSource({ endpoint, ca, mirrors, ...(await identity()), identity }), ...sources];
 }
 
 /** Returns a source that reads archives from a folder. Each archive is named `<image>.tar`, with `/` and `:` replaced by `_`. */
@@ -63,8 +61,6 @@ export interface ImageServerOptions {
   readonly key: string;
   /** How the runtime treats mirrors: it sends them the parameter `ns`, or it accepts insecure ones by CIDR. */
   readonly mirrors?: 'ns' | 'cidrs';
-  /** A compression that the runtime can import. */
-  readonly accept?: 'zstd';
   /** Returns the current certificate and key for each request, if the kubelet renews them. */
   readonly identity?: () => Promise<{ readonly cert: string; readonly key: string }>;
 }
@@ -83,7 +79,7 @@ const BODY_BYTES_MAX = 64 * 1024;
  */
 export async function serverSource(options: ImageServerOptions): Promise<ImageSource> {
   const https = await import('node:https');
-  const { ca, cert, key, endpoint, accept, mirrors = '' } = options;
+  const { ca, cert, key, endpoint, mirrors = '' } = options;
   // Connections are not limited, so that the layers of a slow download block no other request.
   const agent = new https.Agent({ ca, keepAlive: true, maxFreeSockets: 32, lookup: lookupOnce });
   return {
@@ -91,8 +87,8 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
     lookUp: (image, scope) => ask<ImageCopy>('inspect', image, scope),
     isFromRegistry: async (image) =>
       (await ask<{ isFromRegistry: boolean }>('origin', image))?.isFromRegistry === true,
-    async archive(image, scope) {
-      const { code, body } = await get('save', image, scope);
+    async archive(image, scope, accept) {
+      const { code, body } = await get('save', image, scope, accept && { accept });
       if (code !== 200) throw new Error(`image server responded with ${code}: ${await textOf(body)}`);
       return body;
     },
@@ -109,9 +105,9 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
     return jsonOf<T>(await get(what, image, scope));
   }
 
-  function get(what: 'inspect' | 'origin' | 'save', image: string, scope: ImageScope | undefined) {
+  function get(what: 'inspect' | 'origin' | 'save', image: string, scope: ImageScope | undefined, more = {}) {
     // The tag is required, because the name alone means all tags of the repository.
-    const query = { name: withTag(image), ...(scope === 'loaded' && { scope }), ...(accept && { accept }) };
+    const query = { name: withTag(image), ...(scope === 'loaded' && { scope }), ...more };
     return send(`/v1/images/${what}`, query, what === 'inspect' ? LOOK_UP_TIMEOUT_MS : ARCHIVE_TIMEOUT_MS);
   }
 
