@@ -8,6 +8,8 @@ import { CHECKOUT } from '@kubelab/lab/processes';
 const ROLES_FILE = 'packages/apiserver/src/authz/policy/controllers.ts';
 const AUTOUPDATE = 'rbac.authorization.kubernetes.io/autoupdate';
 
+export class ApiUnavailableError extends Error {}
+
 /**
  * Grants the controllers the permissions that were added to the checkout. An API server only does that when it
  * starts. The file is loaded by its path, because this command may run from a bundle that predates the edit.
@@ -17,7 +19,11 @@ export async function addControllerRoles(lab: OpenLab): Promise<void> {
   const { controllerRoles } = (await import(join(CHECKOUT, ROLES_FILE))) as {
     controllerRoles: AddedBinding[];
   };
-  const text = await readApiText(lab, '/apis/rbac.authorization.k8s.io/v1/clusterroles');
+  const text = await readApiText(lab, '/apis/rbac.authorization.k8s.io/v1/clusterroles').catch(
+    (cause: unknown) => {
+      throw new ApiUnavailableError('the Kubernetes API is unavailable', { cause });
+    },
+  );
   const { items } = JSON.parse(text) as { items: ClusterRole[] };
 
   const incomplete = controllerRoles.filter(({ name, rules = [] }) => {

@@ -1,8 +1,9 @@
 import { logFault, type OpenLab } from '@kubelab/lab';
-import { describeLab, lastError, MEMBER_KINDS, type MemberPlan } from '@kubelab/lab/plan';
+import { describeLab, lastError, listNames, MEMBER_KINDS, type MemberPlan } from '@kubelab/lab/plan';
 import { NODE_PID_FILE, run } from '@kubelab/lab/processes';
 import { awaitFinisher, startIfInterrupted } from '../cluster/finisher.ts';
 import { awaitMembers, membersClock } from '../cluster/member-health.ts';
+import { nameFlag } from '../core/text.ts';
 import type { Reporter } from '../reporter.ts';
 
 /** Asks a node to restart its components, and waits until it has written its pid file again. */
@@ -37,12 +38,18 @@ export async function restartMembers(
   using _finisher = await startIfInterrupted(lab.folder, members);
   await lab.driver.updateCode(lab, members);
 
+  const grantAfterRestart = (restarted: readonly MemberPlan[]) =>
+    grantRoles(lab, restarted).catch((cause: Error) => {
+      const names = listNames(restarted.map(({ name }) => name));
+      throw new Error(`restarted ${names}, but ${cause.message}`, { cause });
+    });
+
   const down = members.filter(isDown);
-  if (down.length > 0) await startAndAwait(lab, down, report).then(() => grantRoles(lab, down));
+  if (down.length > 0) await startAndAwait(lab, down, report).then(() => grantAfterRestart(down));
 
   for (const batch of inBatches(members.filter((member) => !isDown(member)))) {
     await replaceProcesses(lab, batch);
-    await Promise.all([awaitMembers(lab, batch, now(), report), grantRoles(lab, batch)]);
+    await Promise.all([awaitMembers(lab, batch, now(), report), grantAfterRestart(batch)]);
   }
 }
 
@@ -76,9 +83,13 @@ export async function replaceProcesses(lab: OpenLab, members: readonly MemberPla
 
 export async function grantRoles(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
   if (!members.some(({ kind }) => kind === 'controller-manager' || kind === 'addons')) return;
-  const { addControllerRoles } = await import('../cluster/controller-roles.ts');
+  const { addControllerRoles, ApiUnavailableError } = await import('../cluster/controller-roles.ts');
   await addControllerRoles(lab).catch((error: unknown) => {
-    const reason = lastError(String((error as Error).stack).split('\n'));
+    const reason =
+      error instanceof ApiUnavailableError
+        ? `${error.message}. Check etcd and the API servers with "kubelab status${nameFlag(lab.plan)}", ` +
+          'start those that are down, and repeat this command'
+        : lastError(String((error as Error).stack).split('\n'));
     throw new Error(`could not update the controllers' roles: ${reason}`, { cause: error });
   });
 }
