@@ -101,10 +101,14 @@ export async function debugMember(
     // A process at a breakpoint continues when its debugger disconnects, and can then stop gracefully.
     for (const connection of connections) connection.destroy();
     report.info(`Restarting ${member.name} without the debugger`);
-    await driver.updateCode(lab, [member, ...others]);
-    const now = await membersClock(lab);
-    await replaceProcesses(lab, [member, ...others]);
-    await awaitMembers(lab, [member, ...others], now(), report);
+    try {
+      await driver.updateCode(lab, [member, ...others]);
+    } finally {
+      // The stopped replicas have to start even if the edited code cannot be built.
+      const now = await membersClock(lab);
+      await replaceProcesses(lab, [member, ...others]);
+      await awaitMembers(lab, [member, ...others], now(), report);
+    }
   }
 }
 

@@ -3,10 +3,12 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { must } from '@kubelab/component-base';
 import { LabFolder, type OpenLab } from '@kubelab/lab';
 import { type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { testPlan } from '@kubelab/lab/testing';
 import { SILENT } from '../reporter.ts';
+import { debugMember } from './debug.ts';
 import { restartMembers } from './restart.ts';
 
 /** A lab in which only the controller managers run. It has no credentials, so API requests fail at once. */
@@ -38,4 +40,12 @@ test('if the API is unavailable, restart says what it did and what to do next', 
   await assert.rejects(restartMembers(lab, managers, SILENT), {
     message: /^restarted controller-manager-1.*roles: the Kubernetes API is unavailable.*"kubelab status"/,
   });
+});
+
+test('debug starts the other replicas again if the code cannot be built', async (t) => {
+  const { lab, managers, running } = await labWithoutApi(t, () => Promise.reject(new Error('syntax error')));
+
+  await assert.rejects(debugMember(lab, must(managers[0]), { port: 0, wait: false }, SILENT), /syntax error/);
+
+  assert.deepEqual([...running], ['controller-manager-1', 'controller-manager-2']);
 });
