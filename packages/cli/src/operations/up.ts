@@ -52,7 +52,7 @@ import { requireOwnManifests } from '../up/edited-manifests.ts';
 import type { UpFlags } from '../up/flags.ts';
 import { requireOwnVersion } from '../up/other-version.ts';
 import { proxyChoice, requireProxyMode } from '../up/proxy-mode.ts';
-import { requestOf, requireHosts, requireRoom, unusualDefaults } from '../up/request.ts';
+import { requestOf, requireHosts, requireRoom, unusualDefaults, withoutOverridden } from '../up/request.ts';
 import { bringUp, type StartedLab } from './start.ts';
 
 export interface UpOptions {
@@ -193,14 +193,17 @@ export async function resolveRequest(
   current: LabPlan | undefined,
   report: Reporter,
 ): Promise<ResolvedRequest> {
-  const given =
-    settings.like === undefined ? file : withLike(file, { like: settings.like, profile }, current);
+  const kubeletFlags = readKubeletArgs(settings['kubelet-arg'] ?? []);
+  const given = withoutOverridden(
+    settings.like === undefined ? file : withLike(file, { like: settings.like, profile }, current),
+    kubeletFlags,
+  );
   const wanted = { ...requestOf(name, settings, given, current), kindCluster };
   requireRoom(wanted);
   const addons = chooseAddons(settings.addons, given, current);
   if (current !== undefined) {
     requireCapability(current, 'hasControlPlane', 'choose another --name');
-    requireApplicable(wanted, current, readKubeletArgs(settings['kubelet-arg'] ?? []));
+    requireApplicable(wanted, current, kubeletFlags);
   }
 
   // Check what does not depend on the driver first, because choosing one may install packages.

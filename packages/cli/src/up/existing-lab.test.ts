@@ -326,6 +326,19 @@ suite('settings that a lab cannot apply', () => {
     const { plan } = await up(LAB, {}, flags);
     assert.deepEqual((await up(plan, {}, flags)).plan.members, plan.members);
   });
+
+  test("--kubelet-arg overrides a node's flag in the file, and the command can be repeated", async () => {
+    const kubeletExtraArgs = { 'max-pods': '9', 'pod-max-pids': '99' };
+    const patch = JSON.stringify({ kind: 'JoinConfiguration', nodeRegistration: { kubeletExtraArgs } });
+    const kindNodes = [{}, { role: 'worker' }, { role: 'worker', kubeadmConfigPatches: [patch] }];
+    const flags = { 'kubelet-arg': ['max-pods=20'] };
+
+    for (const file of [{ nodes: [{}, {}, { kubeletExtraArgs }] }, { kind: 'Cluster', nodes: kindNodes }]) {
+      const { plan } = await up(LAB, file, flags);
+      assert.deepEqual(nodesOf(plan)[2]?.node?.kubeletExtraArgs, { 'max-pods': '20', 'pod-max-pids': '99' });
+      assert.deepEqual((await up(plan, file, flags)).plan.members, plan.members);
+    }
+  });
 });
 
 suite('the settings of existing nodes', () => {

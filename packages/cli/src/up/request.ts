@@ -8,6 +8,7 @@ import {
   hostCount,
   IMPLIED_DEFAULTS,
   isChangeable,
+  type KubeletArgs,
   type LabConfig,
   type LabPlan,
   type LabRequest,
@@ -100,6 +101,17 @@ export function requestOf(
     featureGates: switches(config.featureGates, flags['feature-gates']),
     runtimeConfig: switches(config.runtimeConfig, flags['runtime-config']),
   };
+}
+
+/** Removes the kubelet flags that the command line overrides from the file's node entries. */
+export function withoutOverridden(config: LabConfig, overrides: KubeletArgs): LabConfig {
+  if (config.nodes === undefined) return config;
+  const nodes = config.nodes.map((node) => {
+    if (node.kubeletExtraArgs === undefined) return node;
+    const kept = Object.entries(node.kubeletExtraArgs).filter(([flag]) => !(flag in overrides));
+    return { ...node, kubeletExtraArgs: Object.fromEntries(kept) };
+  });
+  return { ...config, nodes };
 }
 
 /** Whether a new lab is so large that replicas would take much of the CPU time that its nodes need. */
