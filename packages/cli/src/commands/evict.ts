@@ -3,6 +3,7 @@ import { ignoring, isPodTerminal, Pod } from '@kubelab/api';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab } from '@kubelab/lab';
 import { findFullDisk, freePods, nodeFilesOf, podsOn } from '@kubelab/lab/full-disk';
+import { describeLab, listNames, membersOf } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import { chooseNamespace, OBJECT_FLAGS } from '../cluster/object-arguments.ts';
 import { defineCommand } from '../command.ts';
@@ -28,16 +29,7 @@ export const evict = defineCommand({
     const namespace = await chooseNamespace(lab, flags.namespace);
     const label = `pod ${namespace}/${name}`;
 
-    const found = [];
-    for (const node of await nodeFilesOf(lab))
-      for (const pod of await podsOn(node))
-        if (pod.namespace === namespace && pod.name === name) found.push({ node, uid: pod.uid });
-    if (found.length === 0)
-      throw new UsageError(
-        `no node has files of ${label}`,
-        'check the name and namespace, or use "kubectl delete pod"',
-      );
-
+    const found = await findPodFiles(lab, namespace, name);
     await using stopped = new AsyncDisposableStack();
     for (const { node, uid } of found) stopped.use(await freePods(node, [uid]));
 
@@ -56,6 +48,30 @@ export const evict = defineCommand({
     tell(`${label} evicted`);
   },
 });
+
+/** Returns the nodes that have files of the pod, each with the pod's UID. Throws if it finds none. */
+export async function findPodFiles(lab: OpenLab, namespace: string, name: string) {
+  const { plan } = lab;
+  const nodes = await nodeFilesOf(lab);
+  const found = [];
+  for (const node of nodes)
+    for (const pod of await podsOn(node))
+      if (pod.namespace === namespace && pod.name === name) found.push({ node, uid: pod.uid });
+  if (found.length > 0) return found;
+
+  const skipped = membersOf(plan, 'node')
+    .map((node) => node.name)
+    .filter((each) => !nodes.some((node) => node.name === each));
+  if (describeLab(plan).hasContainers && skipped.length > 0)
+    throw new UsageError(
+      `no running node has files of pod ${namespace}/${name}, and ${listNames(skipped)} could not be searched`,
+      `run "kubelab start${nameFlag(plan)}" and try again, or check the name and namespace`,
+    );
+  throw new UsageError(
+    `no node has files of pod ${namespace}/${name}`,
+    'check the name and namespace, or use "kubectl delete pod"',
+  );
+}
 
 /** Deletes the pod and waits until it has stopped. etcd needs a moment to notice that there is space again. */
 async function deletePod(
