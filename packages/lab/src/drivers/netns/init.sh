@@ -31,9 +31,6 @@ unset XDG_RUNTIME_DIR DBUS_SESSION_BUS_ADDRESS NOTIFY_SOCKET
 # Unset TMPDIR in a user namespace, where an overlay cannot write below folders whose owner is not mapped.
 [ -d "${TMPDIR:-}" ] && [ -z "$in_user_namespace" ] || unset TMPDIR
 
-# Releases until 0.7.0 created an empty mount point here, which would hide the name servers.
-[ -s /etc/resolv.conf ] || printf '%s\n' "$servers" >/etc/resolv.conf
-
 . "$scripts/cgroup.sh"
 
 set -- sh "$(dirname "$0")/../../../../node/src/reap.sh" "$@"

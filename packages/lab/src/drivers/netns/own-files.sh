@@ -65,6 +65,9 @@ else
   must umount kept
   must overlay base files/root root
 fi
+# Releases until 0.7.0 created an empty mount point here, which would hide the name servers in the lower layer.
+stale=kept/etc/resolv.conf
+[ -L $stale ] || [ ! -f $stale ] || [ -s $stale ] || must rm $stale
 must overlay base-etc etc root/etc
 # Static pod manifests may be written while the node is down, so they must stay on disk.
 [ -z "$in_memory" ] || { must mkdir -p root/etc/kubernetes; must mount --bind ../etc/kubernetes root/etc/kubernetes; }

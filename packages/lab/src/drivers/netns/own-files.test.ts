@@ -94,6 +94,15 @@ suite('the files of a netns node', { skip }, () => {
     assert.equal(seen, 'machine\na a a a machine a\nmachine machine\n');
   });
 
+  test("a node with an empty resolv.conf follows the host's name servers until the user edits the file", () => {
+    const seen = onMachine(`
+      mkdir -p lab/data/a/etc && touch lab/data/a/etc/resolv.conf
+      servers=first node a 'cat /etc/resolv.conf'
+      servers=second node a 'cat /etc/resolv.conf; echo edited > /etc/resolv.conf'
+      servers=third node a 'cat /etc/resolv.conf'`);
+    assert.equal(seen, 'first\nsecond\nedited\n');
+  });
+
   test("a node finds its data through a link to kubelab's home, and no other lab in an allowed folder", () => {
     const seen = onMachine(`
       mkdir -p "$checkout/packages/labs/other" && ln -s "$checkout/packages/labs" link
