@@ -33,6 +33,7 @@ interface Build {
   readonly chunks: readonly Buffer[];
 }
 
+/** A process serves one toolbox, so all of its requests share the build. */
 let recentBuild: Promise<Build> | undefined;
 
 /**

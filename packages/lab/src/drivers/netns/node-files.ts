@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isAtOrBelow } from '@kubelab/api/node-data';
-import { attempt, harmless } from '@kubelab/component-base/errors';
+import { harmless } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import type { NodeFiles } from '../volume-archive.ts';
 
@@ -38,7 +38,7 @@ export function storedFiles(data: string, hostMounts: readonly string[]): NodeFi
     return { root: isAtOrBelow(path, '/etc') ? data : join(data, 'files/root'), rest: path };
   };
   const realMounts = hostMounts.map((path) =>
-    path.replace(MAY_BE_LINK, (top) => attempt(() => realpathSync(top)) ?? top),
+    path.replace(MAY_BE_LINK, (top) => (pathExists(top) ? realpathSync(top) : top)),
   );
   return { via: [], hostMounts: [...hostMounts, ...realMounts], mountInfo: '', locate };
 }
