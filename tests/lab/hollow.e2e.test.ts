@@ -14,6 +14,7 @@ import type { Pod } from '../support/objects.ts';
 import { longTest, prerequisite, test } from '../support/story.ts';
 import { labTraces } from '../support/traces.ts';
 import { repeatSession, sessionsOf } from '../support/transcript.ts';
+import { assertWhyIsSilent } from '../support/why.ts';
 import { checkWhy } from '../why/command.ts';
 
 /** Tests the command line, and especially its errors, in a lab that needs nothing but Node. */
@@ -144,6 +145,10 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
       assert.match(said, /the frontend on node-1, node-2, node-3,[^]*Hollow nodes run no containers/);
       assert.doesNotMatch(said, /http:/);
       assert.match(await lab.ok(['demo', '--remove']), /were deleted/);
+
+      await lab.ok(['demo']);
+      await assertWhyIsSilent(lab, 'kubelab-demo');
+      await lab.ok(['demo', '--remove']);
       assert.doesNotMatch(await lab.kubectlOk(['get', 'namespaces']), /demo/);
       assert.match(await lab.ok(['demo', '--remove']), /has no demo/);
     },

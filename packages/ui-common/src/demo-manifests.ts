@@ -16,12 +16,14 @@ export async function demoText(): Promise<string> {
 
 /**
  * Returns the demo's objects in the order in which they are applied. The Deployments come last, so that everything their pods need already
- * exists.
+ * exists. A lab without an ingress controller gets no Ingress, which `kubelab why` would report as broken.
  */
-export async function demoObjects(): Promise<DemoObject[]> {
+export async function demoObjects(hasIngress: boolean): Promise<DemoObject[]> {
   const { parseAllDocuments } = await import('yaml');
   const objects = parseAllDocuments(await demoText()).map((document) => document.toJS() as DemoObject);
-  return objects.toSorted((a, b) => Number(a.kind === 'Deployment') - Number(b.kind === 'Deployment'));
+  return objects
+    .filter(({ kind }) => hasIngress || kind !== 'Ingress')
+    .toSorted((a, b) => Number(a.kind === 'Deployment') - Number(b.kind === 'Deployment'));
 }
 
 /** Reads a demo file and normalizes its line endings, because Git may have checked it out with CRLF. */

@@ -50,8 +50,8 @@ async function start(client: KubeClient, plan: LabPlan, waitMs: number): Promise
   if ((await demoState(client)) === 'terminating')
     await until('the previous demo is still being deleted', waitMs, () => removeDemo(client));
   tell(`Starting the demo in the namespace ${DEMO_NAMESPACE}.`);
-  await applyDemo(client);
   const webPort = describeLab(plan).hasPodNetwork ? membersOf(plan, 'lb')[0]?.published.web : undefined;
+  await applyDemo(client, webPort !== undefined);
   await until(
     'the demo is not responding',
     waitMs,

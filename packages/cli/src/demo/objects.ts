@@ -30,7 +30,7 @@ const TYPES: readonly ResourceType[] = [
 const namespace = DEMO_NAMESPACE;
 
 /** Creates the demo's objects, or restores them from the manifests. The visit counter keeps its value. */
-export async function applyDemo(client: KubeClient): Promise<void> {
+export async function applyDemo(client: KubeClient, hasIngress: boolean): Promise<void> {
   const classes = await client.list(StorageClass, { fieldSelector: 'metadata.name=shared' });
   if (classes.items.length === 0)
     throw new UsageError(
@@ -38,7 +38,7 @@ export async function applyDemo(client: KubeClient): Promise<void> {
       'run it in a lab that does not imitate minikube or Docker Desktop',
     );
 
-  for (const object of await demoObjects()) {
+  for (const object of await demoObjects(hasIngress)) {
     const type = TYPES.find(({ kind }) => kind === object.kind);
     if (type === undefined) throw new Error(`the demo has an object of the unknown kind ${object.kind}`);
     await client.patch(type, object.metadata, object, {

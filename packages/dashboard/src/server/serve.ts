@@ -200,7 +200,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
 
   async function offerDemo(response: ServerResponse): Promise<void> {
     const url = deps.webPort === undefined ? undefined : demoUrl(deps.webPort);
-    sendJson(response, { objects: await demoObjects(), url } satisfies DemoOffer);
+    sendJson(response, { objects: await demoObjects(url !== undefined), url } satisfies DemoOffer);
   }
 
   async function serveTraces({ token }: Visitor, response: ServerResponse, since: string): Promise<void> {
