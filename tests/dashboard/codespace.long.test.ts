@@ -94,8 +94,12 @@ suite('behind an HTTPS proxy like that of Codespaces', {
   test("a lesson's terminal runs commands", { skip: withoutContainers }, async (t) => {
     const lab = new TestLab('class');
     t.after(() => lab.remove());
-    const url = await printedUrl(lab, 'learn', '--driver', 'netns', 'pods');
-    for (const scheme of ['http', 'https']) {
+    // Each URL signs in only once.
+    const urls = {
+      http: await printedUrl(lab, 'learn', '--driver', 'netns', 'pods'),
+      https: await printedUrl(lab, 'open'),
+    };
+    for (const [scheme, url] of Object.entries(urls)) {
       await using page = await visit(url, scheme);
       const terminal = page.locator('.lesson-dock .xterm');
       await terminal.getByText('controlplane:').first().waitFor();
