@@ -22,6 +22,12 @@ const SUPPORT = join(ROOT, 'tests/support');
 const REGISTRY = [process.execPath, join(SUPPORT, 'loopback-registry.ts')];
 const [PUBLIC, PRIVATE] = ['127.0.0.1:5001/web:gzip', '127.0.0.1:5002/web:zstd'];
 const SMALL = ['--driver=netns', '--nodes=1', '--etcd=1', '--apiservers=1', '--timings=kubernetes'];
+/** The registry runs on the node, which sees its program only through this mount. */
+const WITH_SUPPORT = {
+  apiVersion: 'kind.x-k8s.io/v1alpha4',
+  kind: 'Cluster',
+  nodes: [{ extraMounts: [{ hostPath: SUPPORT, containerPath: SUPPORT, readOnly: true }] }],
+};
 const WAIT_MS = 120_000;
 
 const machine = await tryNode();
@@ -69,15 +75,7 @@ suite('a lab on containerd 2', { timeout: 900_000, skip }, () => {
       config_path = "/etc/containerd/certs.d"
       mirrors."mirrored.test".endpoint = ["http://127.0.0.1:5001/v2/cache"]`;
     const config = join(lab.home, 'kind.json');
-    writeFileSync(
-      config,
-      JSON.stringify({
-        apiVersion: 'kind.x-k8s.io/v1alpha4',
-        kind: 'Cluster',
-        containerdConfigPatches: [patch],
-        nodes: [{ extraMounts: [{ hostPath: SUPPORT, containerPath: SUPPORT, readOnly: true }] }],
-      }),
-    );
+    writeFileSync(config, JSON.stringify({ ...WITH_SUPPORT, containerdConfigPatches: [patch] }));
     await lab.ok(['up', ...SMALL, `--config=${config}`], { env, timeoutMs: 400_000 });
     registry = spawn(KUBELAB, ['shell', `--name=${lab.name}`, 'node-1', '--', ...REGISTRY], {
       env: { ...process.env, KUBELAB_HOME: lab.home },
@@ -221,7 +219,8 @@ test('containerd 2 pulls from a registry in a sandbox whose root is an overlay',
     kubelab=$1 name=$2; shift 2
     cd "$HOME"
     trap '"$kubelab" down --name "$name" >&2' EXIT
-    "$kubelab" up --name "$name" ${SMALL.join(' ')} >&2
+    echo '${JSON.stringify(WITH_SUPPORT)}' >kind.json
+    "$kubelab" up --name "$name" ${SMALL.join(' ')} --config=kind.json >&2
     export KUBECONFIG="$HOME/.kubelab/$name/kubeconfig"
     sleep 300 | "$kubelab" shell --name "$name" node-1 -- "$@" >requests &
     timeout 60 sh -c 'until grep -q listening requests; do sleep 0.2; done'

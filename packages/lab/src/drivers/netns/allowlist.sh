@@ -126,6 +126,9 @@ for part in packages node_modules proto dist package.json; do allow "$own_code/$
 # The node's command is Node.js.
 allow_program "${1:-}"
 for program in $programs; do allow_program "$(command -v "$program")"; done
+# Since version 1.2, runc starts itself from an overlay of its folder, which shows the mount point, not the mount.
+runc=$(readlink -f "$(command -v runc)")
+[ ! -f "base$runc" ] || must cp -p "$runc" "base$runc"
 
 # The node's flags name the lab's folder as the user did.
 copy_links "$data"
