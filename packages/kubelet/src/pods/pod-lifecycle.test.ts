@@ -260,18 +260,42 @@ test('a finished pod keeps its logs, and frees its address, volumes and CPUs onc
   assert.equal(client.find(Pod, 'default/next')?.status?.phase, 'Running');
 });
 
-test('a pod that another component marks as Failed is stopped, and its status is left alone', async (t) => {
-  const { client, edit, pass, running } = await start(t, testPod('p'));
-  client.clearActions();
-  await edit(({ status = {} }) => (status.phase = 'Failed'));
+/** Changes a pod's status as the pod garbage collector does, which leaves the pod Ready. */
+function markFailed({ status = {} }: Pod): void {
+  status.phase = 'Failed';
+  status.conditions?.push({ type: 'DisruptionTarget', status: 'True', reason: 'DeletionByPodGC' });
+}
+
+function assertFinalStatus({ phase, conditions, containerStatuses }: Pod['status'] = {}): void {
+  assert.equal(phase, 'Failed');
+  assert.equal(getCondition(conditions, 'Ready')?.status, 'False');
+  assert.equal(getCondition(conditions, 'DisruptionTarget')?.reason, 'DeletionByPodGC');
+  assert.ok(containerStatuses?.[0]?.state?.terminated);
+}
+
+test('a pod that another component marks as Failed is stopped, and gets its final status once', async (t) => {
+  const { client, edit, pass, pod, running } = await start(t, testPod('p'));
+  await edit(markFailed);
   await pass(1_000);
   assert.deepEqual(await running(), []);
+  assertFinalStatus(pod()?.status);
 
+  client.clearActions();
+  await edit(touch);
   await edit(deleteWithin(1));
   assert.deepEqual(
     client.writes().flatMap(({ resource, verb }) => (resource === 'pods' ? verb : [])),
     ['delete'],
   );
+});
+
+test('a pod that was marked as Failed while its node was down gets its final status', async (t) => {
+  const { clock, edit, pass, pod, restart, stop } = await start(t, testPod('p'));
+  await stop();
+  await edit(markFailed);
+  await restart({ runtime: new HollowRuntime({ clock, podCidr: () => '10.244.1.0/24' }) });
+  await pass(1_000);
+  assertFinalStatus(pod()?.status);
 });
 
 test('a rejected pod gets an event, never starts, and leaves its CPUs to other pods', async (t) => {

@@ -13,7 +13,7 @@
  *   WORKER-2  a pod is removed from the API only after its containers are gone
  *   WORKER-3  what was observed is reported before the plan is carried out, so a restart never hides a crash
  */
-import { ignoring, isPodTerminal, Pod } from '@kubelab/api';
+import { ignoring, isPodReady, isPodTerminal, Pod } from '@kubelab/api';
 import { ENDED_BY_RESET } from '@kubelab/api/reset';
 import { currentCauses, Origin, resourcePath } from '@kubelab/client';
 import { DEFAULT_BUCKETS, histogram, logFailure, type Logger } from '@kubelab/component-base';
@@ -25,7 +25,13 @@ import { isRolledBack } from '../core/pod-version.ts';
 import type { PodWorkerHandle } from '../core/pod-worker-registry.ts';
 import type { PendingResize } from '../core/resize.ts';
 import { RuntimeError, type RuntimeEvent } from '../core/runtime.ts';
-import { GRACE_SECONDS_DEFAULT, emptySnapshot, type PodObject, type PodSnapshot } from '../core/types.ts';
+import {
+  containerStatusesOf,
+  GRACE_SECONDS_DEFAULT,
+  emptySnapshot,
+  type PodObject,
+  type PodSnapshot,
+} from '../core/types.ts';
 import { admitPod } from './admit-pod.ts';
 import { carryOut, restartAll, SYNC_ERROR, type PassContext } from './carry-out.ts';
 import type { PodDeps } from './deps.ts';
@@ -375,8 +381,10 @@ export class PodWorker implements PodWorkerHandle {
       for (const { id } of stopped.sandboxes) await runtime.stopPodSandbox(id);
       const sandboxes = stopped.sandboxes.map((sandbox) => ({ ...sandbox, isReady: false, ip: '' }));
       this.#podState.snapshot = { sandboxes, containers: stopped.containers };
-      if (!isPodTerminal(this.pod))
+      if (!hasFinalStatus(this.pod))
         this.#podState.reportStatus(this.#podState.snapshot, /* isFinished */ true);
+    } else if (isPodTerminal(this.pod) && !hasFinalStatus(this.pod)) {
+      this.#podState.reportStatus(snapshot, /* isFinished */ true);
     }
 
     // Other pods may be waiting for this pod's devices, CPUs, volumes or disk space.
@@ -478,6 +486,15 @@ export class PodWorker implements PodWorkerHandle {
 
 function isDeletedByReset({ metadata }: PodObject): boolean {
   return metadata.annotations?.[ENDED_BY_RESET] === metadata.uid;
+}
+
+/**
+ * Whether the API shows that the pod has stopped. A terminal phase is not enough: the pod garbage collector
+ * sets the phase, but leaves the pod Ready and its containers running in the status.
+ */
+function hasFinalStatus(pod: PodObject): boolean {
+  const showsRunning = containerStatusesOf(pod.status).some(({ state }) => state?.running !== undefined);
+  return isPodTerminal(pod) && !isPodReady(pod) && !showsRunning;
 }
 
 function isAlive({ containers, sandboxes }: PodSnapshot): boolean {
