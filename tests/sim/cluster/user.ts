@@ -198,6 +198,17 @@ export class User {
     for (const pod of state.all(Pod))
       if (!controllerOf(pod) && claimNamesOf(pod).some((name) => !state.named(PersistentVolumeClaim, name)))
         await this.#delete('delete a pod without a claim', Pod, pod);
+    // As in Kubernetes, a StatefulSet in foreground deletion waits for its claims, and a claim waits for the
+    // pod that uses it. If that pod has lost its owner, no controller deletes it.
+    const blockingClaims = state
+      .all(StatefulSet)
+      .filter(({ metadata }) => metadata.finalizers?.includes('foregroundDeletion'))
+      .flatMap((set) => state.ownedBy(set, PersistentVolumeClaim))
+      .filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
+      .map(({ metadata }) => metadata.name);
+    for (const pod of state.all(Pod))
+      if (!controllerOf(pod) && claimNamesOf(pod).some((name) => blockingClaims.includes(name)))
+        await this.#delete('delete a pod that blocks a deletion', Pod, pod);
     // As in Kubernetes, a pod in foreground deletion waits for the claim that it owns, which waits for the pod.
     for (const pod of state.all(Pod))
       if (
