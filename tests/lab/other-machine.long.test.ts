@@ -35,6 +35,8 @@ const webOn = (name: string, nodeName: string) => ({
 
 suite('a node on another machine that runs containers', { skip: unavailable(), timeout: 900_000 }, () => {
   const lab = new TestLab('wide');
+  // A pod without a controller is evicted from the killed node, and `why` rightly reports that.
+  lab.leavesFaults = true;
   lab.kubectlPath = kubectl ?? '';
   const home = mkdtempSync(join(tmpdir(), 'kubelab-test-'));
   const there = (words: readonly string[]): Promise<Outcome> =>
