@@ -157,6 +157,21 @@ suite('the lesson controls in the dashboard', {
       await shows('# edited');
     });
 
+    test('if the code of the lesson or its terminal cannot be loaded, the page says so', async () => {
+      for (const [files, title] of [
+        ['**/lesson-pane*.js', 'The lesson'],
+        ['**/xterm*.js', 'The terminal'],
+      ] as const) {
+        await page.route(files, (route) => route.abort());
+        await page.reload();
+        await page.getByText(`${title} could not be loaded`).waitFor();
+        await page.unroute(files);
+      }
+
+      await page.reload();
+      await shows('controlplane:');
+    });
+
     test('in a narrow window, the buttons and the terminal are visible without scrolling', async (t) => {
       t.after(() => page.setViewportSize({ width: 1440, height: 900 }));
       for (const width of [900, 400]) {

@@ -4,6 +4,7 @@ import type { RefObject } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { type OpenTerminal, openTerminal } from '../objects/terminal.tsx';
 import { Button } from '../shell/button.tsx';
+import { notLoaded } from '../shell/on-demand.tsx';
 import type { Typist } from './lesson-text.tsx';
 
 const TERMINALS_MAX = 6;
@@ -70,6 +71,7 @@ function LessonTerminal({
     if (box.current === null) return undefined;
     setEnd(undefined);
     const opened = openTerminal(box.current, `${LESSON_PATH}terminal`, setEnd);
+    opened.catch((error: unknown) => setEnd(notLoaded('The terminal', error)));
     opening.current = opened;
     const closing = new AbortController();
     void opened.then(({ terminal }) => {

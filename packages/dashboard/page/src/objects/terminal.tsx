@@ -1,12 +1,12 @@
 import type { Terminal as Xterm } from '@xterm/xterm';
 import { useEffect, useState } from 'preact/hooks';
-import { errorMessage } from '@kubelab/component-base/errors';
 import { plainText } from '@kubelab/inspect/plain-text';
 import { containersOf, defaultContainerOf, type PodContainer } from '../../../src/core/containers.ts';
 import { source } from '../api/source.ts';
 import { useCan } from '../api/use-can.ts';
 import { Button } from '../shell/button.tsx';
 import { Command } from '../shell/command.tsx';
+import { notLoaded } from '../shell/on-demand.tsx';
 import type { AnyObject } from './kinds.ts';
 import { styleNonce } from './style-nonce.ts';
 import { actionOn, kubectl, type Target } from './target.ts';
@@ -54,9 +54,7 @@ function Shell({ target, pod }: Props) {
     const element = box.current;
     if (element === null || !isOpen) return undefined;
     const opening = openTerminal(element, execPath(namespace, name, container), setEnd);
-    const opened = opening.catch((error: unknown) =>
-      setEnd(`The terminal could not be loaded: ${errorMessage(error)}`),
-    );
+    const opened = opening.catch((error: unknown) => setEnd(notLoaded('The terminal', error)));
     return () => void opened.then((terminal) => terminal?.close());
   }, [wanted, isOpen]);
   return (

@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
+import { notLoaded } from '../shell/on-demand.tsx';
 import type { AnyObject } from './kinds.ts';
 
 /** Renders a past or recorded object as read-only YAML. */
@@ -9,8 +10,9 @@ export function YamlView({ object }: { object: AnyObject }) {
     const shown = hasManagers
       ? object
       : { ...object, metadata: { ...object.metadata, managedFields: undefined } };
-    void import('yaml').then(({ stringify }) =>
-      setText(stringify(shown, { sortMapEntries: true, indentSeq: false, lineWidth: 0 })),
+    import('yaml').then(
+      ({ stringify }) => setText(stringify(shown, { sortMapEntries: true, indentSeq: false, lineWidth: 0 })),
+      (error: unknown) => setText(notLoaded('This view', error)),
     );
   }, [object, hasManagers]);
   return (
