@@ -27,7 +27,7 @@ export interface BaseSources {
 
 /** Pulls or builds the best base image available on this machine, and returns its name. */
 export async function baseImage(tell: (line: string) => void, sources = MACHINE): Promise<string> {
-  const debian = `kubelab-base:debian13-${process.versions.node}`;
+  const debian = `kubelab-base:debian13-node${process.versions.node}`;
   for (const image of [PUBLIC_BASE, debian]) if (await sources.has(image)) return image;
   tell(`pulling ${PUBLIC_BASE}`);
   const notPulled = await failureOf(sources.pull(PUBLIC_BASE));
