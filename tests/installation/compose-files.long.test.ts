@@ -51,6 +51,8 @@ suite("a node's files with Compose", { skip, timeout: 3_600_000 }, () => {
       env[`KUBELAB_${name}`] = String(await freePort());
 
     await extractCommit(WITHOUT_KEPT_FOLDERS, folder);
+    // The installation puts the release's own Node.js on npm's PATH.
+    await tools.kubelab(['help']);
     await run(['npm', 'run', 'images']);
     await run([...COMPOSE, 'up', '--detach']);
     await tools.kubelab(['start']);

@@ -160,6 +160,8 @@ suite(`a lab created by ${RELEASED}`, { skip: await unavailable(), timeout: 3_00
         env,
       );
     t.after(() => compose('down', '--volumes'));
+    // The installation puts the release's own Node.js on npm's PATH.
+    await run(join(old, 'kubelab'), ['help']);
     await run('npm', ['--prefix', old, 'run', 'images']);
     await compose('up', '--detach');
     // Load the test image only temporarily. After `docker rmi` below, it exists only on the nodes.
