@@ -138,10 +138,7 @@ suite('aging labs', { concurrency: 2 }, () => {
   test('a lab works throughout a day, and its memory and disk use level off', options, async (t) => {
     const lab = new AgingLab('day', { advancesTimers: true });
     t.after(() => lab.remove());
-    await lab.ok(['up', '--light', '--driver=netns', '--yes', '--nodes=2'], {
-      timeoutMs: 2 * WAIT_MS,
-      env: probeEnvironment(lab.home),
-    });
+    await lab.upWithNodes(['--light'], { timeoutMs: 2 * WAIT_MS, env: probeEnvironment(lab.home) });
     await moveIn(lab, '*/15 * * * *');
     const processes = await processesOf(lab);
     const pids = [...processes.keys()];

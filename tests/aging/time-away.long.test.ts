@@ -15,7 +15,7 @@ const SLOW = { timeoutMs: 2 * WAIT_MS };
 async function startLab(t: TestContext, purpose: string, offset = 0): Promise<AgingLab> {
   const lab = new AgingLab(purpose, { offset });
   t.after(() => lab.remove());
-  await lab.ok(['up', '--driver=netns', '--yes', '--etcd=1', '--apiservers=1', '--nodes=2'], SLOW);
+  await lab.upWithNodes(['--etcd=1', '--apiservers=1'], SLOW);
   await moveIn(lab);
   return lab;
 }

@@ -47,6 +47,14 @@ export class AgingLab extends TestLab {
     return Date.now() + this.#offset * 1000;
   }
 
+  /** Creates the lab with two `netns` nodes. They need a mount to see the file with the time. */
+  async upWithNodes(flags: readonly string[], options: RunOptions): Promise<void> {
+    const config = join(this.home, 'aging.json');
+    const node = { mounts: [{ hostPath: this.#file, containerPath: this.#file }] };
+    writeFileSync(config, JSON.stringify({ driver: 'netns', nodes: [node, node] }));
+    await this.ok(['up', '--yes', '--config', config, ...flags], options);
+  }
+
   /** Moves the lab's time forward, and waits until every process has seen that. */
   async advance(seconds: number): Promise<void> {
     this.#offset += seconds;
