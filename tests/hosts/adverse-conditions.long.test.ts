@@ -101,7 +101,7 @@ test('on a full disk, status names the problem, stop works, and start works once
   await lab.ok(['stop']);
   assert.ok((await lab.status()).members.every(({ state }) => state === 'down'));
   const { code, stderr } = await lab.kubelab(['start']);
-  assert.ok(code === 1 && stderr.includes(lab.folder) && /Hint: .*space/.test(stderr), stderr);
+  assert.ok(code === 1 && stderr.includes(lab.folder) && /Hint: The disk .* is full/.test(stderr), stderr);
   await rm(filler);
   await rm(join(lab.folder, 'logs'), { recursive: true });
   await lab.ok(['start']);
