@@ -2,8 +2,9 @@
  * Measures the memory that a lab's processes still use after a garbage collection. The resident set size cannot
  * show a small leak, because it also counts garbage and free heap space.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
+import { stripTypeScriptTypes } from 'node:module';
 import { join } from 'node:path';
 import { eventually } from '@kubelab/component-base/testing';
 
@@ -15,7 +16,9 @@ export interface LiveMemory {
 
 /** Returns the environment for `kubelab up` with which the lab's processes can report to this folder. */
 export function probeEnvironment(folder: string): Record<string, string> {
-  const probe = new URL('./heap-probe.ts', import.meta.url).href;
+  // The code is part of the URL, because a node cannot read the tests' files.
+  const code = stripTypeScriptTypes(readFileSync(new URL('./heap-probe.ts', import.meta.url), 'utf8'));
+  const probe = `data:text/javascript;base64,${Buffer.from(code).toString('base64')}`;
   return { NODE_OPTIONS: `--expose-gc --import=${probe}`, KUBELAB_TEST_HEAPS: folder };
 }
 
