@@ -1,5 +1,5 @@
-import { createReadStream, statSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { statSync } from 'node:fs';
+import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { must } from '@kubelab/component-base';
@@ -48,7 +48,7 @@ export function folderSource(folder: string): ImageSource {
     async archive(image) {
       const path = find(image);
       if (path === undefined) throw new Error(`no archive of ${image} in ${folder}`);
-      return createReadStream(path);
+      return (await open(path)).createReadStream();
     },
   };
 }

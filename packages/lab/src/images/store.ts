@@ -1,5 +1,4 @@
 import { hash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { open, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -61,7 +60,9 @@ export class ImageStore {
     await this.#prune(before);
     const file = `${hash('sha256', JSON.stringify(images)).slice(0, 16)}.tar`;
     try {
-      await replaceFile(join(this.#folder, file), createReadStream(path));
+      // A stream that opens its own file could fail before anything listens for its errors.
+      await using source = await open(path);
+      await replaceFile(join(this.#folder, file), source.createReadStream());
     } catch (cause) {
       const problem = `cannot copy ${path} to ${this.#folder} (${errorMessage(cause)})`;
       throw new Error(`${problem}: fix the cause and load it again`, { cause });
