@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
 import { ImageStore } from '@kubelab/lab/images';
 import { writeEmptyImage } from '../../packages/lab/src/images/empty-image.ts';
 import {
@@ -72,12 +73,14 @@ testCommand('reset', ['reset', 'kept'], async () => {
 const FILE = userFile('lab.backup');
 testCommand('backup', ['backup', FILE], async () => {
   await createLab();
+  await setWork('new');
+  const hasVolume = () => gunzipSync(readFileSync(FILE)).includes('work: new');
   const entries = () => execFileSync('tar', ['-tzf', FILE], { encoding: 'utf8' }).split('\n').toSorted();
   const removeFile = () => rmSync(FILE, { force: true });
   removeFile();
   await kubelab(['backup', FILE]);
   const complete = entries();
-  assert.ok(complete.includes('data/shared-volumes/pvc-1/work'));
+  assert.ok(hasVolume());
   const putBack = snapshot(folder.images);
   return {
     prepare() {
@@ -89,7 +92,7 @@ testCommand('backup', ['backup', FILE], async () => {
       if (existsSync(FILE)) assert.deepEqual(entries(), complete);
     },
     repeat: () => kubelab(['backup', FILE], /already exists/),
-    done: () => assert.ok(existsSync(FILE)),
+    done: () => assert.ok(hasVolume()),
   };
 });
 

@@ -10,7 +10,7 @@ import { playsUnavailable, scriptOf, titleOf, Workspace } from './workspace.ts';
 const skip = playsUnavailable() || (await engineUnavailable());
 
 suite('documentation pages that create their own labs', { skip }, () => {
-  for (const play of PLAYS.filter(({ lab }) => lab !== 'usual' && lab !== 'engine')) {
+  for (const play of PLAYS.filter(({ lab }) => lab === 'none' || typeof lab === 'object')) {
     const needsUpstream = play.page === 'docs/upstream.md' && !existsSync(join(ROOT, '.cache/upstream/bin'));
     test(titleOf(play), { skip: needsUpstream && 'Kubernetes is not installed' }, async (t) => {
       const workspace = new Workspace();
