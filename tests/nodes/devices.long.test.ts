@@ -53,6 +53,8 @@ function unavailable(): string | false {
 
 suite('a dynamic resource allocation driver', { skip: unavailable(), timeout: 600_000 }, () => {
   const lab = new TestLab('devices');
+  // The taint evicts a pod without a controller, and `why` rightly reports that.
+  lab.leavesFaults = true;
   const driver = new GpuDriver({ name: DRIVER, pool: 'node-1', device: 'only' });
   after(async () => {
     await driver.close();
