@@ -7,16 +7,29 @@ import { adminClient } from './clients.ts';
 const apiGroup = 'rbac.authorization.k8s.io';
 
 /**
- * Creates the RBAC roles and bindings that the lab's other components need when the lab uses the upstream kube-apiserver. If a role already
- * exists, rules are added to it but never removed.
+ * Returns a check that describes what the upstream kube-apiserver is still waiting for. The check also creates
+ * the RBAC roles and bindings that the lab's other components need.
  */
-export async function addLabRoles(lab: OpenLab): Promise<void> {
-  // Check /readyz first, which only succeeds once the server has created its default roles and namespaces.
-  await readApiText(lab, '/readyz').catch((error: Error) => {
-    const waiting = error.message.match(/(?<=\[-\])\S+/g);
-    throw waiting === null ? error : new Error(`kube-apiserver is waiting for ${waiting.join(', ')}`);
-  });
-  await addRoles(lab, additionsToUpstream());
+export function upstreamCheck(lab: OpenLab): () => Promise<string | undefined> {
+  let hasRoles = false;
+  return async () => {
+    const waiting = await failingChecks(lab);
+
+    // The server already handles requests during its post-start hooks, which begin by waiting for a second.
+    if (!hasRoles && waiting.every((check) => check.startsWith('poststarthook/'))) {
+      await addRoles(lab, additionsToUpstream());
+      hasRoles = true;
+    }
+    return waiting.length === 0 ? undefined : `kube-apiserver is waiting for ${waiting.join(', ')}`;
+  };
+}
+
+/** Returns the names of the readiness checks that fail. */
+function failingChecks(lab: OpenLab): Promise<string[]> {
+  return readApiText(lab, '/readyz').then(
+    () => [],
+    (error: Error) => error.message.match(/(?<=\[-\])\S+/g) ?? Promise.reject(error),
+  );
 }
 
 /** Creates roles and their bindings, and adds missing rules to the roles that exist. */

@@ -130,9 +130,9 @@ export async function storeReady(waiter: Waiter): Promise<void> {
 
 /** Waits until the upstream kube-apiserver is ready, and creates the lab's RBAC roles. */
 export async function rolesReady(waiter: Waiter): Promise<void> {
-  const { addLabRoles } = await import('./upstream-roles.ts');
+  const { upstreamCheck } = await import('./upstream-roles.ts');
   waiter.failing.awaited = membersOf(waiter.lab.plan, 'apiserver');
-  await until('kube-apiserver to be ready', waiter, () => addLabRoles(waiter.lab).then(() => undefined));
+  await until('kube-apiserver to be ready', waiter, upstreamCheck(waiter.lab));
 }
 
 /**
