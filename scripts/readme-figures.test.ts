@@ -32,6 +32,8 @@ function measured(measurement: string): string | undefined {
   return numbersIn(result)[0];
 }
 
+const percent = (measurement: string) => (100 * Number(measured(measurement))).toFixed(0);
+
 function figure(text: string, pattern: RegExp): string {
   const found = pattern.exec(text)?.[1];
   assert.ok(found !== undefined, `"${text}" does not match ${pattern}`);
@@ -39,15 +41,8 @@ function figure(text: string, pattern: RegExp): string {
 }
 
 const CHECKS: readonly (readonly [title: RegExp, expected: () => (string | undefined)[]])[] = [
-  [
-    /real Kubernetes/,
-    () =>
-      [
-        'time from `kubelab up` until a first pod is Ready',
-        'memory of all processes',
-        'idle CPU use of all processes',
-      ].map((title) => (100 * Number(measured(title))).toFixed(0)),
-  ],
+  [/standalone/, () => [percent('time until a first pod is Ready, relative to a standalone node')]],
+  [/real Kubernetes/, () => ['memory of all processes', 'idle CPU use of all processes'].map(percent)],
   [
     /start a default lab/,
     () => ['netns', 'docker'].map((name) => measured(`time to start a lab with \`${name}\``)),
