@@ -1,7 +1,7 @@
 import { styleText } from 'node:util';
 import { isPodReady, type Pod } from '@kubelab/api';
 import { summarizePod } from '@kubelab/api/pod-status';
-import { describeGracePeriod } from '@kubelab/api/grace-period';
+import { describeGracePeriod, type LongerGracePeriod } from '@kubelab/api/grace-period';
 import { listNames } from '@kubelab/lab/plan';
 import { counted } from '../core/text.ts';
 import { forCompose } from '../terminal.ts';
@@ -25,6 +25,7 @@ export const COLOUR: Palette = {
 
 /** If the lab has more nodes than this, nodes in the same state share a line. */
 const SINGLE_NODES_MAX = 20;
+const GRACE_PERIODS_MAX = 3;
 
 /** Renders the lab's status as text: members with their role, term and index, and nodes with their pods. */
 export function renderView(view: LabView, palette: Palette): string {
@@ -44,11 +45,16 @@ export function renderView(view: LabView, palette: Palette): string {
       lines.push(summaryLine(state, alike, palette));
   else for (const node of nodes) lines.push(...nodeLines(node, palette));
   for (const problem of status.problems ?? []) lines.push(palette.bad(`  ${forCompose(problem)}`));
-  for (const period of status.longerGracePeriods ?? [])
-    lines.push(palette.busy(`  ${describeGracePeriod(period)}`));
+  for (const line of gracePeriodLines(status.longerGracePeriods)) lines.push(palette.busy(`  ${line}`));
   const { watchLines = [] } = view;
   if (watchLines.length > 0) lines.push('', ...watchLines.map((line) => palette.bad(`  ${line}`)));
   return `${lines.join('\n')}\n`;
+}
+
+/** On a slow machine, many nodes of a large lab are late. The common period and the longest ones come first. */
+function gracePeriodLines(periods: readonly LongerGracePeriod[] = []): string[] {
+  const lines = periods.slice(0, GRACE_PERIODS_MAX).map(describeGracePeriod);
+  return periods.length > lines.length ? [...lines, 'More nodes have a longer grace period'] : lines;
 }
 
 function memberText(member: MemberReport, palette: Palette): string {
