@@ -93,6 +93,24 @@ test('STATUS-4 the kubelet restores an overwritten Ready condition exactly once,
   assert.deepEqual(client.writes(), []);
 });
 
+test('STATUS-4 a Ready condition is restored if it was overwritten before the response to its write arrived', async (t) => {
+  const { client, pod, writer, status } = setUp();
+  const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+  const patch = client.patch.bind(client);
+  t.mock.method(client, 'patch').mock.mockImplementationOnce(async (...args: Parameters<typeof patch>) => {
+    const response = await patch(...args);
+    client.mutate(Pod, 'default/p', (object) => {
+      object.status = { ...object.status, conditions: [{ type: 'Ready', status: 'False' }] };
+    });
+    writer.set(client.find(Pod, 'default/p') ?? assert.fail(), ready);
+    return response;
+  });
+
+  writer.set(pod, ready);
+  await writer.flush(pod.metadata.uid);
+  assert.equal(status()?.conditions?.[0]?.status, 'True');
+});
+
 const DISRUPTION = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' };
 const READY = { type: 'Ready', status: 'True' };
 

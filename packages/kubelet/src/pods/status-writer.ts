@@ -75,7 +75,6 @@ export class StatusWriter {
     entry.status = status;
     if (exits.length > 0) entry.exit = status;
     this.#pending.set(uid, entry);
-    if (!entry.isWriting && isOverruled(pod, status, entry.accepted)) entry.written = undefined; // STATUS-4
     if (entry.isWriting) return; // the write in progress checks for a newer status before it finishes
     entry.isWriting = true;
     entry.running = this.#write(uid, entry).finally(() => {
@@ -108,6 +107,7 @@ export class StatusWriter {
       const status = entry.exit ?? entry.status;
       entry.exit = undefined;
       const text = JSON.stringify(status);
+      if (isOverruled(entry.pod, status, entry.accepted)) entry.written = undefined; // STATUS-4
       if (text === entry.written && status === entry.status) {
         entry.isWriting = false; // reset synchronously, so that the next status starts a new write
         return;
