@@ -93,18 +93,19 @@ test('STATUS-4 the kubelet restores an overwritten Ready condition exactly once,
   assert.deepEqual(client.writes(), []);
 });
 
-test('STATUS-4 a Ready condition is restored if it was overwritten before the response to its write arrived', async (t) => {
+test('STATUS-4 a Ready condition is restored if it was overwritten before the response to its write arrived', async () => {
   const { client, pod, writer, status } = setUp();
   const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
   const patch = client.patch.bind(client);
-  t.mock.method(client, 'patch').mock.mockImplementationOnce(async (...args: Parameters<typeof patch>) => {
+  client.patch = async (...args) => {
+    client.patch = patch;
     const response = await patch(...args);
     client.mutate(Pod, 'default/p', (object) => {
       object.status = { ...object.status, conditions: [{ type: 'Ready', status: 'False' }] };
     });
     writer.set(client.find(Pod, 'default/p') ?? assert.fail(), ready);
     return response;
-  });
+  };
 
   writer.set(pod, ready);
   await writer.flush(pod.metadata.uid);
