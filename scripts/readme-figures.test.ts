@@ -41,8 +41,8 @@ function figure(text: string, pattern: RegExp): string {
 }
 
 const CHECKS: readonly (readonly [title: RegExp, expected: () => (string | undefined)[]])[] = [
-  [/standalone/, () => [percent('time until a first pod is Ready, relative to a standalone node')]],
-  [/real Kubernetes/, () => ['memory of all processes', 'idle CPU use of all processes'].map(percent)],
+  [/first pod/, () => [percent('time until a first pod is Ready, relative to a standalone node')]],
+  [/control plane/, () => ['memory of all processes', 'idle CPU use of all processes'].map(percent)],
   [
     /start a default lab/,
     () => ['netns', 'docker'].map((name) => measured(`time to start a lab with \`${name}\``)),
