@@ -50,7 +50,7 @@ export async function assertSilent(user: Shell, lab: string): Promise<void> {
 
   const status = await user.output(`kubelab status --name ${lab} 2>&1`);
   const usual = /^(Lab .*|| {2}\S+ +running\b.*| {2}\S+ +Ready +\d+ pods| {4}● \S+ +Running)$/;
-  // This is a fact about the machine, which may be slow.
+  // Heartbeats can be late on a slow machine, whatever the preset.
   const slow = /becomes NotReady after .* without a heartbeat|have a longer grace period/;
   assert.deepEqual(
     status.split('\n').filter((line) => !usual.test(line) && !slow.test(line)),

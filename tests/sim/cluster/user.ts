@@ -253,7 +253,7 @@ export class User {
     // A broken pod may have been orphaned. Recreating its workload lets that adopt and replace it.
     if (state.all(Pod).some(({ metadata, spec }) => spec.restartPolicy === 'Always' && isBroken(metadata)))
       await this.apply();
-    // Orphaned ReplicaSets may together want more pods than fit. A new Deployment adopts them, and scales them down.
+    // Orphaned ReplicaSets may want more pods than fit. A new Deployment adopts them and scales them down.
     const orphans = state.all(ReplicaSet).filter((set) => !controllerOf(set));
     if (orphans.reduce((sum, { spec }) => sum + (spec.replicas ?? 1), 0) > state.all(Node).length)
       await this.apply();

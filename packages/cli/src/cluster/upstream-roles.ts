@@ -7,8 +7,8 @@ import { adminClient } from './clients.ts';
 const apiGroup = 'rbac.authorization.k8s.io';
 
 /**
- * Returns a check that describes what the upstream kube-apiserver is still waiting for. The check also creates
- * the RBAC roles and bindings that the lab's other components need.
+ * Returns a check that describes what the upstream kube-apiserver is still waiting for. The check also
+ * creates the RBAC roles and bindings that the lab's other components need.
  */
 export function upstreamCheck(lab: OpenLab): () => Promise<string | undefined> {
   let hasRoles = false;

@@ -51,7 +51,7 @@ export function renderView(view: LabView, palette: Palette): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** On a slow machine, many nodes of a large lab are late. The common period and the longest ones come first. */
+/** Describes the first few periods: the one for all nodes, and then the longest. */
 function gracePeriodLines(periods: readonly LongerGracePeriod[] = []): string[] {
   const lines = periods.slice(0, GRACE_PERIODS_MAX).map(describeGracePeriod);
   return periods.length > lines.length ? [...lines, 'More nodes have a longer grace period'] : lines;

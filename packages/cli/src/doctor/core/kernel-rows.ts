@@ -4,7 +4,7 @@ import { type Facts, fine, type Verdict } from './facts.ts';
 
 const GIB = 2 ** 30;
 /**
- * Memory thresholds. An idle default lab uses about 630 MB, including its container engines (bench/README.md). `MEMORY_GOOD_BYTES` is below
+ * Memory thresholds. An idle default lab uses about 670 MB, including its container engines (bench/README.md). `MEMORY_GOOD_BYTES` is below
  * 4 GiB because a 4 GiB machine reports somewhat less.
  */
 const MEMORY_MIN_BYTES = 1.5 * GIB;
@@ -44,7 +44,7 @@ export function memory(facts: Facts, driver: DriverCapabilities): Verdict | unde
   const free = availableBytes === undefined ? '' : `, ${gib(availableBytes)} available`;
   const found = `${gib(memoryBytes)}${vm === undefined ? '' : " in the engine's virtual machine"}${free}`;
   const smaller = 'run "kubelab up --nodes 1 --etcd 1 --apiservers 1" for a smaller lab';
-  const problem = 'a default lab uses about 630 MB before any pod runs';
+  const problem = 'a default lab uses about 670 MB before any pod runs';
   if (memoryBytes >= MEMORY_GOOD_BYTES) {
     const isShort = availableBytes !== undefined && availableBytes < MEMORY_MIN_BYTES;
     return isShort
