@@ -131,7 +131,8 @@ export function otherEnginePart(guest: Guest, name: keyof typeof ENGINES): void 
     const foreign = `~${login}/.kubelab/lab/images/foreign`;
     await guest.ok('root', `mkdir -p ${foreign}/folder && chown -R 100999:100999 ${foreign}`);
     await guest.ok(login, lab.down);
-    const traces = `${docker} ps --all --quiet && ${docker} volume ls --quiet && test ! -e ~/.kubelab/lab`;
+    const containers = `${docker} ps --all --no-trunc --format '{{.Names}} {{.Status}} {{.RunningFor}} {{.Command}}'`;
+    const traces = `${containers} && ${docker} volume ls --quiet && test ! -e ~/.kubelab/lab`;
     assert.equal(await guest.ok(login, traces), '');
     await guest.ok(login, stop);
   });
