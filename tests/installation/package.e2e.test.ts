@@ -20,7 +20,7 @@ suite('the installed package', { timeout: 600_000 }, () => {
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'kubelab-package-'));
-    // The scripts only compile addons that kubelab does not use. `release:check` installs with them.
+    // kubelab does not need its dependencies' install scripts. `release:check` installs with them.
     await install(folder, await pack(folder), '--ignore-scripts');
   });
   after(() => rm(folder, { recursive: true, force: true }));
