@@ -7,6 +7,7 @@ import {
   ensureImage,
   imageInUse,
   labLabels,
+  runHelper,
   sharedVolumeName,
   volumeMount,
 } from '@kubelab/lab/docker';
@@ -44,6 +45,6 @@ export async function loadStoreData(lab: DriverLab, member: MemberPlan, folder: 
 async function placeOf(lab: DriverLab, volume: string): Promise<Place> {
   const mount = volumeMount(volume, '/data', await labLabels(lab));
   const image = (await imageInUse(lab.plan)) ?? (await ensureImage(() => undefined, describeLab(lab.plan)));
-  const options = ['--rm', '--interactive', '--network=none', ...mount, '--entrypoint=env'];
-  return { name: volume, path: '/data', via: ['docker', 'run', ...options, image] };
+  const options = ['--interactive', '--network=none', ...mount, '--entrypoint=env'];
+  return { name: volume, path: '/data', via: ['docker', ...runHelper(lab.folder.path), ...options, image] };
 }

@@ -13,7 +13,7 @@ export { ensureImage, removeImages } from '../drivers/docker/image.ts';
 export { kindNetworkObstacle } from '../drivers/docker/kind-network.ts';
 export { useEngineOf } from '../drivers/docker/lab-engine.ts';
 export { networkMtu, wayOutMtu } from '../drivers/docker/network.ts';
-export { imageInUse, labLabels, removeObjects } from '../drivers/docker/objects.ts';
+export { imageInUse, labLabels, removeObjects, runHelper } from '../drivers/docker/objects.ts';
 export {
   discoverEngine,
   engineKind,

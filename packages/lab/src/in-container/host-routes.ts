@@ -1,7 +1,8 @@
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import { ROUTE_METRIC, unlessCovered } from '../drivers/other-routes.ts';
 import { docker } from '../drivers/docker/engine.ts';
-import { type Container, kindOf } from './list.ts';
+import { runHelper } from '../drivers/docker/objects.ts';
+import { type Container, kindOf, type OwnContainer } from './list.ts';
 
 type RouteNode = Pick<Container, 'member' | 'address' | 'gateway'> &
   Partial<Pick<Container, 'kind'>> & { readonly state: string };
@@ -14,7 +15,8 @@ export class ContainerRoutes {
   readonly #networks: readonly string[];
   readonly #log: Logger;
   #via = '';
-  #isBusy = false;
+  #update: Promise<void> | undefined;
+  #isStopped = false;
   #latest: readonly RouteNode[] = [];
 
   constructor(networks: readonly string[], log: Logger) {
@@ -22,27 +24,36 @@ export class ContainerRoutes {
     this.#log = log;
   }
 
-  /** Updates the host routes. Call this each time the containers are listed. `image` must contain the `ip` command. */
-  async follow(image: string, containers: readonly RouteNode[]): Promise<void> {
+  /** Updates the host routes. Call this each time the containers are listed. */
+  follow(own: OwnContainer, containers: readonly RouteNode[]): void {
     this.#latest = containers;
-    if (this.#networks.length === 0 || this.#isBusy) return;
-    this.#isBusy = true;
-    try {
-      // This is a loop, because the chosen node may stop while the routes are being added.
-      for (;;) {
-        const node = chooseNode(this.#latest, this.#via);
-        if (node === undefined || node.address === this.#via) return;
-        // Use the host network, because only a container in that network can change the host's routes.
-        const options = ['--rm', '--network', 'host', '--cap-add', 'NET_ADMIN', '--entrypoint', 'sh'];
-        const coveredBy = await docker('run', ...options, image, '-ec', routeScript(this.#networks, node));
-        this.#via = node.address;
-        this.#log.info('updated host routes to pods and Services', { through: node.member, coveredBy });
-      }
-    } catch (error) {
+    if (this.#networks.length === 0) return;
+    this.#update ??= this.#route(own)
       // The lab works without the routes, and they are retried when the containers are next listed.
-      this.#log.warn('could not add host routes to pods and Services', { err: errorMessage(error) });
-    } finally {
-      this.#isBusy = false;
+      .catch((error: unknown) =>
+        this.#log.warn('could not add host routes to pods and Services', { err: errorMessage(error) }),
+      )
+      .finally(() => (this.#update = undefined));
+  }
+
+  /** Waits for the current update, because an interrupted one can leave its helper container behind. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#update;
+  }
+
+  async #route({ image, folder }: OwnContainer): Promise<void> {
+    // This is a loop, because the chosen node may stop while the routes are being added.
+    while (!this.#isStopped) {
+      const node = chooseNode(this.#latest, this.#via);
+      if (node === undefined || node.address === this.#via) return;
+
+      // Use the host network, because only a container in that network can change the host's routes.
+      const options = ['--network', 'host', '--cap-add', 'NET_ADMIN', '--entrypoint', 'sh'];
+      const script = routeScript(this.#networks, node);
+      const coveredBy = await docker(...runHelper(folder), ...options, image, '-ec', script);
+      this.#via = node.address;
+      this.#log.info('updated host routes to pods and Services', { through: node.member, coveredBy });
     }
   }
 }

@@ -32,6 +32,8 @@ export interface Container {
 
 export interface OwnContainer {
   readonly lab: string;
+  /** The lab's folder on the host. A Compose lab has none. */
+  readonly folder?: string | undefined;
   /** The id of the image that all members run from. */
   readonly image: string;
   /** The `--filter` arguments that select this lab's containers. */
@@ -66,6 +68,7 @@ export async function findOwnLab(): Promise<OwnContainer> {
   if (labId !== undefined)
     return {
       lab: basename(labels[LABELS.folder] ?? ''),
+      folder: labels[LABELS.folder],
       image,
       // Filter by name too, because a lab that was restored from a backup has the same CA certificate as the original, and therefore the
       // same id.

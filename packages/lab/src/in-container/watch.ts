@@ -41,9 +41,9 @@ export function watchContainers(
   };
   return {
     async read(): Promise<readonly Container[]> {
-      const { filter, image } = await lab.own();
+      const own = await lab.own();
       if (events === undefined) {
-        events = spawn('docker', ['events', '--filter', 'type=container', ...filter], {
+        events = spawn('docker', ['events', '--filter', 'type=container', ...own.filter], {
           stdio: ['ignore', 'pipe', 'ignore'],
         });
         events.stdout?.on('data', onEvents);
@@ -54,10 +54,13 @@ export function watchContainers(
       if (known === undefined || clock.monotonic() - knownMs > RELIST_MS) {
         knownMs = clock.monotonic();
         known = await list();
-        void routes.follow(image, known);
+        routes.follow(own, known);
       }
       return known;
     },
-    stop: () => void events?.kill(),
+    stop(): Promise<void> {
+      events?.kill();
+      return routes.stop();
+    },
   };
 }

@@ -100,7 +100,7 @@ export interface ShowOptions extends Pick<Context, 'clock' | 'log'> {
 export function showMembers(
   lab: ContainerLab,
   { server, pki, routes, hosts, clock, log, onFault }: ShowOptions,
-): () => void {
+): () => Promise<void> {
   const watch = watchContainers(lab, routes, clock, log, async ({ member, kind, state }, happenedMs) => {
     if (!TIMED_KINDS.includes(kind) || (await isTurnTaken(new SaveFolder(lab.images).path))) return;
     onFault?.(member, state === 'paused' ? 'paused' : 'went down', happenedMs);
@@ -131,7 +131,7 @@ export function showMembers(
   return () => {
     stopMarks();
     pods.stop();
-    watch.stop();
+    return watch.stop();
   };
 }
 

@@ -16,6 +16,7 @@ import {
 import { NO_SUCH_OBJECT } from './engine.ts';
 import { pathOf, type TarEntry, type TarFile } from './filter-tar.ts';
 import { recoverHiddenFiles } from './hidden-files.ts';
+import { LABELS, runHelper } from './objects.ts';
 
 /** The compile caches belong to the old image's code, and the engine mounts the others. */
 const NEVER_COPIED = [
@@ -57,7 +58,7 @@ export async function copyChanges(from: Container, to: Container): Promise<strin
   );
   const changed = changes.filter(({ kind }) => kind !== 'D').map(({ path }) => path);
   const programs = changed.filter((path) => PROGRAM_PATH.test(path));
-  const updated = await updatedPaths(from.image, to.image, programs);
+  const updated = await updatedPaths(from, to.image, programs);
   const wanted = new Set(changed.filter((path) => !updated.has(path)).map(comparable));
 
   const isCopied = ({ path, isFolder }: TarEntry) => {
@@ -126,12 +127,16 @@ async function copyReplaced(from: Container, to: Container, files: readonly TarF
 }
 
 /** Returns the paths at which the new image has something other than the old one. */
-async function updatedPaths(old: string, next: string, paths: readonly string[]): Promise<Set<string>> {
+async function updatedPaths(
+  { image: old, labels }: Container,
+  next: string,
+  paths: readonly string[],
+): Promise<Set<string>> {
   if (old === next || paths.length === 0) return new Set();
   const fingerprints = async (image: string) => {
-    const options = ['--rm', '--interactive', '--pull=never', '--network=none', '--entrypoint=node'];
+    const options = ['--interactive', '--pull=never', '--network=none', '--entrypoint=node'];
     const printed = await run(
-      ['docker', 'run', ...options, image, '-e', FINGERPRINTS],
+      ['docker', ...runHelper(labels?.[LABELS.folder]), ...options, image, '-e', FINGERPRINTS],
       JSON.stringify(paths),
     );
     return JSON.parse(printed) as (string | null)[];

@@ -14,6 +14,8 @@ const NOT_CONNECTED =
 /** How Docker and podman report a missing container, image or network. */
 export const NO_SUCH_OBJECT =
   /no such (container|image|network|object)|network (\S+ )?not found|image not known/i;
+/** How `rm` fails if a container that was started with `--rm` has just exited. */
+export const BEING_REMOVED = /removal of container \S+ is already in progress|no such container/i;
 /** How `exec` and `kill` fail if the container has stopped, is stopping, or can no longer start processes. */
 export const NOT_RUNNING =
   /is (not running|paused|restarting)|no such (container|exec)|improper|stopped (state|container)|OCI runtime|^exit (126|128|137|143)$/i;

@@ -9,7 +9,7 @@ import type { LabFolder } from '../../folder/folder.ts';
 import type { DriverLab } from '../driver.ts';
 import { ownVolumeNames, sharedVolumeName, WITHOUT_SELINUX_LABEL } from './containers.ts';
 import { docker } from './engine.ts';
-import { labLabels } from './objects.ts';
+import { labLabels, runHelper } from './objects.ts';
 import { engineEndpoint, type EngineKind, useNativePlatform } from './probe.ts';
 
 /** The value that DOCKER_HOST had in this process before a lab replaced it. */
@@ -33,9 +33,10 @@ export async function prepareEngine(lab: DriverLab, { isPodman, isRootless }: En
  * components would wait forever for their certificates.
  */
 export async function requireSharedFolder({ path }: LabFolder, image: string): Promise<void> {
-  const options = ['--rm', '--pull=never', '--network=none', `--security-opt=${WITHOUT_SELINUX_LABEL}`];
+  const options = ['--pull=never', '--network=none', `--security-opt=${WITHOUT_SELINUX_LABEL}`];
   const check = ['--entrypoint=sh', image, '-c', 'test ! -e /lab/lab.json || echo found'];
-  if ((await docker('run', ...options, '--volume', `${path}:/lab:ro`, ...check)).includes('found')) return;
+  const answer = await docker(...runHelper(path), ...options, '--volume', `${path}:/lab:ro`, ...check);
+  if (answer.includes('found')) return;
   throw new Error(
     `the Docker engine cannot read the lab's folder ${path}: share it with Docker under the same path, ` +
       'or set KUBELAB_HOME (TMPDIR for createLab and crashtest) to a shared folder, such as one in your home folder',

@@ -9,7 +9,7 @@ import type { LabFolder } from '../../folder/folder.ts';
 import { hasForeignFolder } from '../../folder/owners.ts';
 import { failingWith } from '../../run.ts';
 import type { DriverLab } from '../driver.ts';
-import { docker, NO_SUCH_OBJECT } from './engine.ts';
+import { BEING_REMOVED, docker, NO_SUCH_OBJECT } from './engine.ts';
 import { ensureImage } from './image.ts';
 
 /**
@@ -30,6 +30,8 @@ export const LABELS = {
   hosted: 'kubelab.hosted',
   /** An additional network that the container is connected to, besides the lab's network. */
   otherNetwork: 'kubelab.other-network',
+  /** The only label of a container that runs one command for a lab. It holds the lab's folder. */
+  helper: 'kubelab.helper',
 } as const;
 
 /** The labels that Compose gives to the containers of a project. */
@@ -65,6 +67,15 @@ export async function labLabels({ folder, plan }: DriverLab): Promise<string[]> 
     `${LABELS.folder}=${folder.path}`,
     `${LABELS.id}=${await labId(folder)}`,
   ];
+}
+
+/**
+ * Returns the `docker` arguments that start a helper container for the lab in `folder`. A Compose lab has no
+ * folder. `--rm` has no effect if the client is killed before it starts the container, so `removeObjects` also
+ * looks for the label.
+ */
+export function runHelper(folder = ''): string[] {
+  return ['run', '--rm', `--label=${LABELS.helper}=${folder}`];
 }
 
 async function allObjects(): Promise<LabObject[]> {
@@ -119,7 +130,12 @@ export async function removeObjects(folder: LabFolder): Promise<number> {
   const remove = async (words: readonly string[], list: readonly string[]) => {
     if (list.length > 0) await docker(...words, ...list);
   };
+
   await remove(['rm', '--force', '--volumes'], ids('container'));
+  // Helpers are listed only now, because the image server starts one when it sees a node disappear.
+  const helpers = await docker('ps', '--all', '--quiet', '--filter', `label=${LABELS.helper}=${folder.path}`);
+  await remove(['rm', '--force'], helpers.split('\n').filter(Boolean)).catch(failingWith(BEING_REMOVED));
+
   await Promise.all([remove(['volume', 'rm'], ids('volume')), remove(['network', 'rm'], ids('network'))]);
   return ours.length;
 }
@@ -145,8 +161,16 @@ export async function takeFilesBack({ path }: LabFolder, labImage: string | unde
     if (await hasForeignFolder(join(path, part))) parts.push(`/lab/${part}`);
   if (parts.length === 0) return;
   const image = labImage ?? (await ensureImage(() => undefined));
-  const options = ['--rm', '--network=none', '--security-opt=label=disable', '--volume', `${path}:/lab`];
-  await docker('run', ...options, '--entrypoint=chown', image, '-hR', '--reference=/lab', ...parts);
+  const options = ['--network=none', '--security-opt=label=disable', '--volume', `${path}:/lab`];
+  await docker(
+    ...runHelper(path),
+    ...options,
+    '--entrypoint=chown',
+    image,
+    '-hR',
+    '--reference=/lab',
+    ...parts,
+  );
 }
 
 /** Lists the publisher among the containers that `filter` selects. Compose labs from before 0.7.0 have none. */

@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { ifMissing } from '@kubelab/component-base/errors';
 import type { MemberPlan } from '../../core/plan.ts';
 import type { MemberState } from '../driver.ts';
+import { inspectContainer } from './container-files.ts';
 import { docker } from './engine.ts';
-import { LABELS } from './objects.ts';
+import { LABELS, runHelper } from './objects.ts';
 
 export interface OperatedContainer {
   readonly id: string;
@@ -65,10 +66,7 @@ export async function reconnectContainer(
 }
 
 async function otherNetworks(container: string): Promise<string[]> {
-  const labels = JSON.parse(await inspect(container, '{{json .Config.Labels}}')) as Record<
-    string,
-    string
-  > | null;
+  const { labels } = await inspectContainer(container);
   return [labels?.[LABELS.otherNetwork] ?? []].flat();
 }
 
@@ -77,14 +75,14 @@ async function otherNetworks(container: string): Promise<string[]> {
  * starts.
  */
 async function changeRules(container: string, rules: string): Promise<void> {
-  const found = await inspect(container, '{{.State.Status}} {{.Image}}');
-  const [state, image = ''] = found.trim().split(' ');
+  const state = (await inspect(container, '{{.State.Status}}')).trim();
   if (state === 'running') await docker('exec', container, 'nft', rules);
   if (state !== 'paused') return;
   // `docker exec` does not work in a paused container, so run `nft` in a temporary container that shares the paused container's network
   // namespace.
   const beside = ['--network', `container:${container}`, '--cap-add', 'NET_ADMIN', '--entrypoint', 'nft'];
-  await docker('run', '--rm', ...beside, image, rules);
+  const { image, labels } = await inspectContainer(container);
+  await docker(...runHelper(labels?.[LABELS.folder]), ...beside, image, rules);
 }
 
 /**

@@ -6,9 +6,11 @@ import { MANIFESTS } from '@kubelab/api/node-data';
 import { possibleManifests } from '../../core/control-plane-pods.ts';
 import { failingWith, run } from '../../run.ts';
 import type { NodeFiles, Place } from '../volume-archive.ts';
+import { inspectContainer } from './container-files.ts';
 import { CONTAINER_PATHS, SHARED_VOLUMES, WITHOUT_SELINUX_LABEL } from './containers.ts';
 import { docker, NOT_RUNNING } from './engine.ts';
 import { NODE_MANIFESTS } from './kept-folders.ts';
+import { LABELS, runHelper } from './objects.ts';
 import { CONTROLLER_SIGNALS } from './shared-container.ts';
 
 /**
@@ -17,9 +19,16 @@ import { CONTROLLER_SIGNALS } from './shared-container.ts';
  */
 export async function viaContainer(container: string, isRunning: boolean): Promise<string[]> {
   if (isRunning) return ['docker', 'exec', '--interactive', container];
-  const image = (await docker('inspect', '--type', 'container', '--format', '{{.Image}}', container)).trim();
-  const options = ['--rm', '--interactive', '--network=none', `--security-opt=${WITHOUT_SELINUX_LABEL}`];
-  return ['docker', 'run', ...options, `--volumes-from=${container}`, '--entrypoint=env', image];
+  const { image, labels } = await inspectContainer(container);
+  const options = ['--interactive', '--network=none', `--security-opt=${WITHOUT_SELINUX_LABEL}`];
+  return [
+    'docker',
+    ...runHelper(labels?.[LABELS.folder]),
+    ...options,
+    `--volumes-from=${container}`,
+    '--entrypoint=env',
+    image,
+  ];
 }
 
 interface NodeContainer {
