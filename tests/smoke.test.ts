@@ -56,6 +56,9 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
   const go = (hash: string) => page.evaluate(`location.hash = ${JSON.stringify(hash)}`);
   const pods = async () => (await lab.json<{ items: Pod[] }>(['get', 'pods', '-l', 'app=web'])).items;
 
+  /** A later test may evict a pod that has no controller, and `why` would then report that it is lost. */
+  const removeBarePod = (name: string) => lab.kubectlOk(['delete', 'pod', name, '--now']);
+
   /** Waits until all nodes are back. This is the slowest step, because a restarted node has to start its container engine. */
   const allNodesBack = () =>
     eventually(
@@ -209,6 +212,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
         (await page.locator('.xterm-rows').innerText()).includes(`42 ${name}`),
       );
       assert.deepEqual(problems, []);
+      await removeBarePod(name);
     },
   );
 
@@ -223,8 +227,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
       'the log shows the second run',
       async () => (await page.locator('.log-box').innerText()).split('begins <b>bold</b>').length > 2,
     );
-    // A later test may evict this pod, which `why` would then report.
-    await lab.kubectlOk(['delete', 'pod', 'talk', '--now']);
+    await removeBarePod('talk');
   });
 
   test("moving the dashboard's time slider back shows the same pods as a list request at that resourceVersion", async () => {
