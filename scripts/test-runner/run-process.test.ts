@@ -55,6 +55,11 @@ test('a test process fails if a process that it started has reported an internal
   assert.match(output, /reported internal errors:[^]*TypeError/);
 });
 
+test("the summary shows why a suite's hook failed", async (t) => {
+  const source = `test.suite('a lab', () => { test.after(() => { throw new Error('the cause'); }); test('passes'); });`;
+  assert.match((await runFile(t, source)).lines, /a lab: failed running after hook: the cause/);
+});
+
 test('a failing hook or import fails its own file, and the rest of the batch still runs', async (t) => {
   const { lines } = await runFile(t, [
     `test.before(() => { throw new Error('in a hook'); }); test('does not run', () => {});`,

@@ -84,6 +84,11 @@ async function* eventsOf(files: readonly string[], options: ProcessOptions) {
 
 const isFile = (testName: string) => /(\.test|batch)\.ts$/.test(testName);
 
+/** For a hook, Node's own message only says which kind of hook failed. */
+function reasonOf({ message, cause }: Error): string {
+  return cause instanceof Error && cause.message !== message ? `${message}: ${cause.message}` : message;
+}
+
 async function* count(name: string, summary: Summary, events: AsyncIterable<TestEvent>) {
   for await (const event of events) {
     const { type, data } = event;
@@ -93,7 +98,7 @@ async function* count(name: string, summary: Summary, events: AsyncIterable<Test
     if (type === 'test:summary' && declaredIn !== '') summary.time(name, data.duration_ms);
     // Record failed suites too, because a failing hook fails its suite without failing any test.
     if (type === 'test:fail' && Reflect.get(data.details.error, 'failureType') !== 'subtestsFailed')
-      summary.fail(file, `${data.name}: ${abbreviate(data.details.error.message)}`);
+      summary.fail(file, `${data.name}: ${abbreviate(reasonOf(data.details.error))}`);
     if (type === 'test:pass' && data.skip !== undefined) summary.skip(file, data.name, data.skip);
     // Do not count files as tests. Node reports a file with no selected tests as a passing test.
     else if (type === 'test:pass' && data.details.type !== 'suite' && !isFile(data.name)) summary.pass();
