@@ -1,7 +1,9 @@
 // needs: engine
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { after, before, suite, type TestContext } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { watchGracefulStop } from '../support/graceful-stop.ts';
@@ -30,6 +32,7 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
   const lab = new TestLab('dockertest');
   lab.kubectlPath = kubectl ?? '';
   let stopEngine = () => Promise.resolve();
+  let containersBefore: string[] = [];
   let volumesBefore: string[] = [];
 
   const docker = async (...words: string[]) => must(`docker ${words[0]}`, await execute('docker', words));
@@ -66,6 +69,7 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
 
   before(async () => {
     stopEngine = await startEngine();
+    containersBefore = await lines('ps', '--all', '--quiet');
     volumesBefore = await lines('volume', 'ls', '--quiet');
   });
   after(async () => {
@@ -273,6 +277,27 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
     assert.ok((await lab.status()).members.every(({ state }) => state === 'running'));
   });
 
+  test('every helper container has the label by which kubelab down finds it', async (t) => {
+    const filters = ['--filter=type=container', '--filter=event=create'];
+    const events = spawn('docker', ['events', ...filters, '--format={{json .Actor.Attributes}}']);
+    t.after(() => events.kill());
+    const labels: (string | undefined)[] = [];
+    createInterface(events.stdout).on('line', (line) =>
+      labels.push((JSON.parse(line) as Record<string, string>)['kubelab.helper']),
+    );
+
+    // The image server sets the host's routes when it starts, and a stopped node's volumes are read by a helper.
+    for (const verb of ['kill', 'start']) await lab.ok([verb, 'images-1']);
+    await eventually('the routes are set', () => labels.length > 0, 30_000);
+    await lab.ok(['kill', 'node-2']);
+    await lab.ok(['save', 'without-node-2']);
+    for (const words of ['start node-2', 'pause node-2', 'cut node-2', 'reconnect node-2', 'resume node-2'])
+      await lab.ok(words.split(' '));
+
+    assert.ok(labels.length >= 4, `${labels.length} helpers`);
+    assert.deepEqual(new Set(labels), new Set([lab.folder]));
+  });
+
   test('a node can be cut off and reconnected while it is paused or killed', async () => {
     const hasRules = async () =>
       (await docker('exec', `${lab.name}-node-2`, 'nft', 'list', 'tables')).includes('kubelab_cut');
@@ -338,11 +363,16 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
   });
 
   test('kubelab down leaves no container, network or volume', async (t) => {
+    // This is what remains of a helper whose client was killed before it started the container.
+    const node = `${lab.name}-node-1`;
+    const image = (await docker('inspect', '--format={{.Image}}', node)).trim();
+    await docker('create', '--rm', `--label=kubelab.helper=${lab.folder}`, `--volumes-from=${node}`, image);
+
     const outcome = await lab.kubelab(['down'], { timeoutMs: 120_000 });
     const fault = outcome.code !== 0 && (await engineMiscounted(`kubelab-${lab.name}`));
     if (fault !== false) return t.skip(fault);
     must('down', outcome);
-    assert.deepEqual(await lines('ps', '--all', '--quiet', '--filter', `label=kubelab.lab=${lab.name}`), []);
+    assert.deepEqual(await lines('ps', '--all', '--quiet'), containersBefore);
     assert.deepEqual(await lines('network', 'ls', '--quiet', '--filter', `name=kubelab-${lab.name}`), []);
     assert.deepEqual(await lines('volume', 'ls', '--quiet'), volumesBefore);
     assert.ok(!existsSync(lab.folder));
