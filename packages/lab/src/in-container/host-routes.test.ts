@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
-import { suite, test } from 'node:test';
-import { chooseNode, routeScript } from './host-routes.ts';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { suite, type TestContext, test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { silentLogger } from '@kubelab/component-base';
+import { eventually } from '@kubelab/component-base/testing';
+import { onlyPrograms } from '../testing/programs.ts';
+import { chooseNode, ContainerRoutes, routeScript } from './host-routes.ts';
 
 const member = (name: string, last: number, state = 'running') => ({
   member: name,
@@ -29,5 +35,47 @@ suite('host routes to a lab that runs in containers', () => {
     );
     const other = { ...member('node-1', 3), gateway: '172.19.0.1' };
     assert.match(routeScript(['10.96.0.0/16'], other), /metric 14864$/m);
+  });
+});
+
+suite('the helper container that changes the host routes', () => {
+  const own = { lab: 'lab', folder: '/labs/lab', image: 'kubelab', filter: [], memberLabel: '' };
+
+  function routesWith(t: TestContext, script: string) {
+    const folder = onlyPrograms(t, { docker: `echo "$3" >>calls; ${script}` });
+    const levels: string[] = [];
+    const log = { ...silentLogger, info: () => levels.push('info'), warn: () => levels.push('warn') };
+    const calls = () => readFileSync(join(folder, 'calls'), 'utf8').trim().split('\n');
+    return { routes: new ContainerRoutes(['10.96.0.0/16'], log), folder, levels, calls };
+  }
+
+  for (const [failure, expected] of [
+    ['RTNETLINK answers: Operation not permitted', ['info']],
+    ['Error: Nexthop has invalid gateway.', ['warn', 'warn']],
+  ] as const)
+    test(`"${failure}" is ${expected.length > 1 ? 'retried' : 'not retried'}`, async (t) => {
+      const { routes, levels, calls } = routesWith(t, `echo '${failure}' >&2; exit 2`);
+
+      routes.follow(own, [member('node-1', 3)]);
+      await eventually('the first attempt has failed', () => levels.length > 0);
+      await nextTurn();
+      routes.follow(own, [member('node-1', 3)]);
+      await routes.stop();
+
+      assert.deepEqual(levels, expected);
+      assert.equal(calls().length, expected.length);
+    });
+
+  test('stop waits for the running helper, and no other one is started', async (t) => {
+    const { routes, folder, calls } = routesWith(t, 'until [ -e go ]; do sleep 0.01; done; touch ended');
+
+    routes.follow(own, [member('node-1', 3)]);
+    routes.follow(own, [member('node-2', 4)]);
+    const stopped = routes.stop();
+    writeFileSync(join(folder, 'go'), '');
+    await stopped;
+
+    assert.ok(existsSync(join(folder, 'ended')));
+    assert.deepEqual(calls(), ['--label=kubelab.helper=/labs/lab']);
   });
 });

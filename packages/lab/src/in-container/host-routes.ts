@@ -4,6 +4,9 @@ import { docker } from '../drivers/docker/engine.ts';
 import { runHelper } from '../drivers/docker/objects.ts';
 import { type Container, kindOf, type OwnContainer } from './list.ts';
 
+/** What `ip` prints with rootless podman, whose containers have no privileges in the host's network. */
+const REFUSED = /RTNETLINK answers: Operation not permitted/;
+
 type RouteNode = Pick<Container, 'member' | 'address' | 'gateway'> &
   Partial<Pick<Container, 'kind'>> & { readonly state: string };
 
@@ -29,10 +32,7 @@ export class ContainerRoutes {
     this.#latest = containers;
     if (this.#networks.length === 0) return;
     this.#update ??= this.#route(own)
-      // The lab works without the routes, and they are retried when the containers are next listed.
-      .catch((error: unknown) =>
-        this.#log.warn('could not add host routes to pods and Services', { err: errorMessage(error) }),
-      )
+      .catch((error: unknown) => this.#onFailure(errorMessage(error)))
       .finally(() => (this.#update = undefined));
   }
 
@@ -55,6 +55,14 @@ export class ContainerRoutes {
       this.#via = node.address;
       this.#log.info('updated host routes to pods and Services', { through: node.member, coveredBy });
     }
+  }
+
+  /** The lab works without the routes. Unless they are refused, they are retried at the next listing. */
+  #onFailure(err: string): void {
+    if (REFUSED.test(err)) {
+      this.#isStopped = true;
+      this.#log.info('this engine cannot add host routes to pods and Services', { err });
+    } else this.#log.warn('could not add host routes to pods and Services', { err });
   }
 }
 
