@@ -286,7 +286,7 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
       labels.push((JSON.parse(line) as Record<string, string>)['kubelab.helper']),
     );
 
-    // The image server sets the host's routes when it starts, and a stopped node's volumes are read by a helper.
+    // Helpers set the host's routes, read a stopped node's volumes, and change a paused node's rules.
     for (const verb of ['kill', 'start']) await lab.ok([verb, 'images-1']);
     await eventually('the routes are set', () => labels.length > 0, 30_000);
     await lab.ok(['kill', 'node-2']);

@@ -71,8 +71,8 @@ export async function labLabels({ folder, plan }: DriverLab): Promise<string[]> 
 
 /**
  * Returns the `docker` arguments that start a helper container for the lab in `folder`. A Compose lab has no
- * folder. `--rm` has no effect if the client is killed before it starts the container, so `removeObjects` also
- * looks for the label.
+ * folder. `--rm` has no effect if the client is killed before it starts the container, so `removeObjects`
+ * also looks for the label.
  */
 export function runHelper(folder = ''): string[] {
   return ['run', '--rm', `--label=${LABELS.helper}=${folder}`];
