@@ -72,7 +72,7 @@ test("another lab's namespaces are kept if their processes cannot be listed", as
 /** Simulates an engine with the objects of two labs named "lab", which are stored in the folders `own` and `other`. */
 function twoLabs(t: TestContext) {
   const path = onlyPrograms(t, {
-    docker: `case "$*" in ps*|*' ls '*) cat objects;; inspect*) ;; *) echo "$*" >>removed;; esac`,
+    docker: `case "$*" in inspect*|*kubelab.helper=*) ;; ps*|*' ls '*) cat objects;; *) echo "$*" >>removed;; esac`,
   });
   writeFileSync(
     join(path, 'objects'),
