@@ -28,7 +28,8 @@ suite('a non-root user at a terminal', {
     await user.create();
   });
   after(async () => {
-    await user.type(`./kubelab down --name ${name}`);
+    // Without --yes, the command waits for a confirmation, because the demo has stored data.
+    await kubelab('down --yes');
     await user.remove();
     await stopEngine();
   });
