@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { isStatus } from '@kubelab/api';
 import { Metrics } from '@kubelab/component-base';
 import { FakeClock, metricValue } from '@kubelab/component-base/testing';
 import { requestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
+import { waitOutside } from '../request/outside-waits.ts';
 import { Harness } from '../testing/harness.ts';
 import { dumpLevels, dumpQueues, dumpRequests } from './dump.ts';
 import { FlowController, type Seat } from './flow-controller.ts';
@@ -52,6 +54,45 @@ test('A4 a client that floods the server gets 429, while other users, lease rene
   assert.equal(await flow('request_wait_duration_seconds_sum', { execute: false }), 15 * queued);
   assert.equal(await flow('current_inqueue_requests'), 0);
 });
+
+const account = (name: string): User => ({
+  name: `system:serviceaccount:default:${name}`,
+  groups: ['system:authenticated', 'system:serviceaccounts'],
+});
+
+// The first writer shares a priority level, and one of its queues, with the webhook.
+for (const writer of [account('writer'), person('ann')])
+  test(`WAIT-3 a webhook can queue a request for each write of ${writer.name} that waits for it`, async (t) => {
+    const api = await Harness.start();
+    t.after(() => api.stop());
+    const limiter = new FlowController({
+      lookup: api.server.lookup,
+      clock: new FakeClock(),
+      requestsMax: 120,
+    });
+    const configMaps = '/api/v1/namespaces/default/configmaps';
+    /** Sends requests that never end, and returns how many were queued. */
+    async function countQueued(user: User, method: string) {
+      let queued = 0;
+      for (let at = 0; at < 2000; at++) {
+        const seat = limiter.enter(info(method, `${configMaps}/a`), user);
+        if (!(seat instanceof Promise)) continue;
+        queued++;
+        seat.catch(() => queued--);
+      }
+      await setImmediate();
+      return queued;
+    }
+
+    for (let at = 0; at < 600; at++) {
+      const seat = await limiter.enter(info('POST', configMaps), writer);
+      void seat.run(() => waitOutside(() => Promise.withResolvers().promise));
+    }
+
+    assert.equal(await countQueued(writer, 'PUT'), 300, "the writer's own queues do not grow");
+    const queued = await countQueued(account('webhook'), 'GET');
+    assert.ok(queued >= 600 && queued <= 900, `${queued} requests were queued`);
+  });
 
 test('the debug endpoints show the requests of each priority level', async (t) => {
   const api = await Harness.start();

@@ -6,7 +6,7 @@ import type { Lookup } from '../objects/lookup.ts';
 import { OutsideWaits } from '../request/outside-waits.ts';
 import { flowOf, inOrder, schemaFor } from './classify.ts';
 import { FlowMetrics } from './flow-metrics.ts';
-import { Level, type RequestRecord } from './level.ts';
+import { flowKey, Level, type RequestRecord } from './level.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
 export interface FlowControlOptions {
@@ -178,7 +178,7 @@ export class FlowController {
     return new OutsideWaits({
       reserve: () => {
         const placesMax = WAITING_PER_SEAT * Math.min(level.seatsMax, this.#options.requestsMax);
-        const release = level.waitingRoom.enter(`${record.schema}/${record.flow}`, placesMax);
+        const release = level.waitingRoom.enter(flowKey(record), placesMax);
         if (release !== undefined) return release;
         level.totals.rejected++;
         this.#metrics.rejectedWhileRunning(level, record);
@@ -193,6 +193,12 @@ export class FlowController {
     });
   }
 
+  /** Each of these requests waits for a program that may have to send a request before it answers (WAIT-3). */
+  #waitingInOtherFlows(record: RequestRecord): number {
+    const flow = flowKey(record);
+    return this.#levels.values().reduce((sum, { waitingRoom }) => sum + waitingRoom.countOthers(flow), 0);
+  }
+
   #wait(request: Entering, waitMaxMs: number): Promise<Seat> {
     const { level, record } = request;
     return new Promise((resolve, reject) => {
@@ -200,7 +206,7 @@ export class FlowController {
         timer.cancel();
         resolve(this.#seat(record.info, request));
       };
-      const takeOut = level.enqueue(record, give);
+      const takeOut = level.enqueue(record, give, this.#waitingInOtherFlows(record));
       const refuse = (reason: string) => {
         this.#metrics.rejected(level, record, reason, this.#options.clock.now());
         reject(tooManyRequests());

@@ -18,6 +18,9 @@ export interface RequestRecord {
   queueIndex: number;
 }
 
+/** Identifies a request's flow. Flows of different FlowSchemas may have the same user or namespace. */
+export const flowKey = ({ schema, flow }: RequestRecord): string => `${schema}/${flow}`;
+
 interface Waiting {
   readonly start: () => void;
   readonly request: RequestRecord;
@@ -116,12 +119,14 @@ export class Level {
 
   /**
    * Adds the request to the shortest of its flow's queues, and returns a function that removes it. Returns undefined if that queue is full.
+   * `extraPlaces` is divided among the flow's queues, in addition to their configured length.
    */
-  enqueue(request: RequestRecord, start: () => void): (() => void) | undefined {
-    // Include the FlowSchema in the key, because flows of different schemas may have the same user or namespace.
-    const flow = `${request.schema}/${request.flow}`;
-    const queue = this.#hand(flow).toSorted((a, b) => a.waiting.length - b.waiting.length)[0];
-    if (queue === undefined || queue.waiting.length >= this.#lengthMax) return undefined;
+  enqueue(request: RequestRecord, start: () => void, extraPlaces: number): (() => void) | undefined {
+    const hand = this.#hand(flowKey(request));
+    const queue = hand.toSorted((a, b) => a.waiting.length - b.waiting.length)[0];
+    const lengthMax = this.#lengthMax + extraPlaces / hand.length;
+    if (queue === undefined || queue.waiting.length >= lengthMax) return undefined;
+
     // If the queue was empty, advance its `served` count, so that idle time does not give it priority over the other queues.
     if (queue.waiting.length === 0) queue.served = Math.max(queue.served, this.#turn);
     request.queueIndex = queue.index;

@@ -13,6 +13,11 @@ export class WaitingRoom {
     return () => this.#add(flow, -1);
   }
 
+  /** Returns the number of requests that belong to other flows. */
+  countOthers(flow: string): number {
+    return this.#total - (this.#byFlow.get(flow) ?? 0);
+  }
+
   #add(flow: string, change: number): void {
     const count = (this.#byFlow.get(flow) ?? 0) + change;
     this.#total += change;

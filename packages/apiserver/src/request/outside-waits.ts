@@ -4,6 +4,7 @@
  * Invariants
  *   WAIT-1  a request holds no seat while it waits for another program, or for a request that does
  *   WAIT-2  a request that may not wait gets 429 and changes nothing, whatever a failure policy says
+ *   WAIT-3  for each request that waits, every other flow may queue one more request
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { ApiError } from '@kubelab/api';
