@@ -1,5 +1,5 @@
 // needs: machine
-/** An overloaded lab makes requests wait or answers 429, and keeps its leaders and nodes. */
+/** An overloaded lab makes requests wait or answers 429, and keeps its nodes and pods. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import type { ClientHttp2Session } from 'node:http2';
@@ -37,8 +37,13 @@ suite('an overloaded lab', { timeout: 20 * 60_000 }, () => {
       ...what.split(' '),
       `-o=jsonpath={range .items[*]}{.metadata.name} ${fields}{"\\n"}{end}`,
     ]);
-  const leadersAndNodes = async () => [
-    await get('leases -n kube-system', '{.spec.holderIdentity} {.spec.leaseTransitions} {.spec.acquireTime}'),
+  const leaders = () => get('leases -n kube-system', '{.spec.holderIdentity} {.spec.acquireTime}');
+  const leaderChanges = async () =>
+    (await get('leases -n kube-system', '{.spec.leaseTransitions}'))
+      .trim()
+      .split('\n')
+      .map((line) => Number(line.split(' ')[1]));
+  const nodesAndPods = async () => [
     await get('nodes', '{.status.conditions[?(@.type=="Ready")].lastTransitionTime}'),
     await get('pods', '{.metadata.uid}'),
   ];
@@ -60,7 +65,11 @@ suite('an overloaded lab', { timeout: 20 * 60_000 }, () => {
     [1500, 0, ' behind a webhook that reads the API'],
   ] as const)
     test(`${writers} writers${behind} beside ${loops} busy loops get no error but 429, and disturb nobody else`, async (t) => {
-      const atStart = await leadersAndNodes();
+      const atStart = {
+        leaders: await leaders(),
+        changes: await leaderChanges(),
+        nodesAndPods: await nodesAndPods(),
+      };
       const [reading, ...writing] = Array.from({ length: 9 }, open) as [
         ClientHttp2Session,
         ...ClientHttp2Session[],
@@ -116,7 +125,13 @@ suite('an overloaded lab', { timeout: 20 * 60_000 }, () => {
         ['ok'],
       );
       assert.deepEqual([...reads.keys()], ['ok']);
-      assert.deepEqual(await leadersAndNodes(), atStart);
+      assert.deepEqual(await nodesAndPods(), atStart.nodesAndPods);
+
+      // Beside busy loops, the API servers can stall for longer than the renew deadline, and a leader must
+      // then step down. Its successor has a longer Lease, so the leaders must not take turns.
+      if (loops === 0) assert.equal(await leaders(), atStart.leaders);
+      const changes = (await leaderChanges()).map((total, at) => total - (atStart.changes[at] ?? 0));
+      assert.ok(Math.max(...changes) <= 1, `the leaders changed ${changes.join(' and ')} times`);
     });
 
   test('a one-replica Deployment gets one pod, although a webhook takes 15 seconds', async (t) => {
