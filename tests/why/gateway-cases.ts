@@ -39,8 +39,8 @@ const toShared = (spec: object = {}) =>
 
 /** Requests the Gateway until its backend responds. */
 const responds = (scheme = 'http', words = 'x') =>
-  `for try in $(seq 60); do address=$(k get gateway ${words} -o 'jsonpath={.status.addresses[0].value}')
-     echo '${authority.cert}' | curl -s --noproxy '*' -m 2 --cacert /dev/stdin --connect-to "::$address:" ${scheme}://${HOST}/ | grep -x kubelab && exit
+  `for try in $(seq 60); do address=$(k get gateway ${words} -o 'jsonpath={.status.addresses[0].value}') &&
+       echo '${authority.cert}' | curl -s --noproxy '*' -m 2 --cacert /dev/stdin --connect-to "::$address:" ${scheme}://${HOST}/ | grep -x kubelab && exit
      sleep 1
    done; false`;
 const sharedResponds = (name: string) => responds('http', `${name} -n ${SHARED}`);
