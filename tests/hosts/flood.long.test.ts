@@ -64,7 +64,7 @@ suite('an overloaded lab', { timeout: 20 * 60_000 }, () => {
     [2000, 0, ''],
     [1500, 0, ' behind a webhook that reads the API'],
   ] as const)
-    test(`${writers} writers${behind} beside ${loops} busy loops get no error but 429, and disturb nobody else`, async (t) => {
+    test(`${writers} writers${behind} beside ${loops} busy loops get no error but 429, and do not disturb readers, nodes or pods`, async (t) => {
       const atStart = {
         leaders: await leaders(),
         changes: await leaderChanges(),
@@ -128,7 +128,7 @@ suite('an overloaded lab', { timeout: 20 * 60_000 }, () => {
       assert.deepEqual(await nodesAndPods(), atStart.nodesAndPods);
 
       // Beside busy loops, the API servers can stall for longer than the renew deadline, and a leader must
-      // then step down. Its successor has a longer Lease, so the leaders must not take turns.
+      // then step down. One change is therefore allowed, but the leaders must not take turns.
       if (loops === 0) assert.equal(await leaders(), atStart.leaders);
       const changes = (await leaderChanges()).map((total, at) => total - (atStart.changes[at] ?? 0));
       assert.ok(Math.max(...changes) <= 1, `the leaders changed ${changes.join(' and ')} times`);

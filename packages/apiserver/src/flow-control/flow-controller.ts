@@ -193,7 +193,7 @@ export class FlowController {
     });
   }
 
-  /** Each of these requests waits for a program that may have to send a request before it answers (WAIT-3). */
+  /** Counts the requests of other flows that wait for another program, which may call the API (WAIT-3). */
   #waitingInOtherFlows(record: RequestRecord): number {
     const flow = flowKey(record);
     return this.#levels.values().reduce((sum, { waitingRoom }) => sum + waitingRoom.countOthers(flow), 0);
