@@ -13,57 +13,28 @@ import {
 } from '@kubelab/lab';
 import {
   canListen,
-  certifyAddresses,
   claimOf,
   completePki,
   ensurePki,
   flushLab,
   withoutManifests,
   writeClaim,
-  writeComponentFiles,
-  writeNodeFiles,
 } from '@kubelab/lab/folder';
-import {
-  describeLab,
-  firstToStart,
-  hasAddon,
-  hasIngressOff,
-  hasKubeadmObjects,
-  listNames,
-  MEMBER_KINDS,
-  type MemberPlan,
-  membersOf,
-  withoutStandby,
-} from '@kubelab/lab/plan';
-import { applyPublishing, standardUmask, startProxy, startPublisher } from '@kubelab/lab/processes';
-import { labSite, SaveFolder, saveFirstReady } from '@kubelab/lab/saves';
+import { describeLab, listNames, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { applyPublishing, standardUmask, startPublisher } from '@kubelab/lab/processes';
 import { KUBELAB_VERSION } from '@kubelab/lab/self';
-import { adminClient } from '../cluster/clients.ts';
 import { restartFrozenKubelets, setStopping } from '../cluster/end-pods.ts';
 import { FailingMembers } from '../cluster/failing.ts';
 import { awaitFinisher } from '../cluster/finisher.ts';
 import { Restart } from '../cluster/restart.ts';
 import { otherVersion, requireThisVersion } from '../cluster/running-version.ts';
-import {
-  controllersReady,
-  dnsReady,
-  nodesLabelled,
-  nodesReady,
-  READY_MS,
-  rolesReady,
-  storeReady,
-  until,
-  type Waiter,
-} from '../cluster/wait-ready.ts';
+import { READY_MS } from '../cluster/wait-ready.ts';
 import { nameFlag } from '../core/text.ts';
-import { ensureClusterInfo } from '../join/cluster-info.ts';
 import { refreshKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
-import { type Reporter, SILENT, type Step } from '../reporter.ts';
-import { advertiseRegistry } from '../up/registry-hosting.ts';
+import { type Reporter, SILENT } from '../reporter.ts';
+import { startSteps, writeMemberFiles } from './start-steps.ts';
 import { stopProcesses } from './stop.ts';
 
-/** An add-on's pod may be unable to start, for example because its node is stopped. */
-const ADDONS_MS = 30_000;
 /** Thousands of nodes need longer than the usual timeout. */
 const NODE_START_MS = 180;
 
@@ -165,15 +136,15 @@ async function startCluster(
 
   await using restart = new Restart(lab, before, plan.members, report);
   const found = { before, removed, thawed, restart };
-  const { steps, outcome } = startSteps({ lab, failing, waitMs }, found, sinceMs);
+  const { steps, progress } = startSteps({ lab, failing, waitMs }, found, sinceMs);
   await report.runSteps(steps, plan).catch(async (error: unknown) => {
     const { explainFailure } = await import('../up/explain-failure.ts');
     const explanation = await explainFailure(lab, failing);
     if (explanation !== '') report.warn(explanation.replace(/\n$/, ''));
-    if (outcome.areNodesMissing) await undo?.(listNames(restart.nodes.map(({ name }) => name)));
+    if (progress.areNodesMissing) await undo?.(listNames(restart.nodes.map(({ name }) => name)));
     throw error;
   });
-  for (const line of outcome.changes) report.info(line);
+  for (const line of progress.changes) report.info(line);
 
   await flushLab(lab);
   if (plan.publishServices !== undefined)
@@ -183,190 +154,7 @@ async function startCluster(
         { cause: error },
       );
     });
-  return outcome.withoutPlugin;
-}
-
-/** Writes the files that members read when they start. */
-async function writeMemberFiles(lab: OpenLab): Promise<void> {
-  const { listen, certSans } = lab.plan;
-  await Promise.all([writeNodeFiles(lab), writeComponentFiles(lab)]);
-  for (const { name } of (listen ?? certSans) ? membersOf(lab.plan, 'apiserver') : [])
-    await certifyAddresses(lab, name, []);
-}
-
-/** The state of a lab before it is started. */
-interface Found {
-  readonly before: ReadonlyMap<string, MemberStatus>;
-  /** The members whose static pod manifests the user has removed. */
-  readonly removed: readonly MemberPlan[];
-  /** The nodes whose frozen kubelets have been restarted. */
-  readonly thawed: readonly string[];
-  readonly restart: Restart;
-}
-
-/** Returns the steps that start the lab. Also returns their `outcome`, which the steps fill in as they run. */
-function startSteps(
-  waiter: Omit<Waiter, 'tell'>,
-  { before, removed, thawed, restart }: Found,
-  startMs: number,
-) {
-  let sinceMs = startMs;
-  const { lab } = waiter;
-  const { plan, driver } = lab;
-  const wanted = MEMBER_KINDS.flatMap((kind) => membersOf(plan, kind)).filter(
-    (member) => !lab.state.down.includes(member.name) && !removed.includes(member),
-  );
-  const { needed, standby } = withoutStandby(wanted);
-  const first = firstToStart(plan, needed);
-  const stateOf = (name: string) => before.get(name)?.state ?? 'down';
-  const started = new Set(
-    wanted
-      .map(({ name }) => name)
-      .filter((name) => ['down', 'restarting'].includes(stateOf(name)) || thawed.includes(name))
-      .concat(restart.members.map(({ name }) => name)),
-  );
-  const { addons = {} } = plan;
-  const hasOwnCni = plan.cni === 'none';
-  const { managesMembers, hasEmbeddedEtcd, hasBuiltInRoles, hasBuiltInCni, canBeSaved, isMinikubeProfile } =
-    describeLab(plan);
-  const start = (members: readonly MemberPlan[], tell?: (line: string) => void) =>
-    driver.start(lab, members, { tell, keepsFilesMissing: describeLab(plan).hasSystemd });
-  const lost = removed.find(
-    ({ kind }) => (kind === 'etcd' || kind === 'apiserver') && !wanted.some((each) => each.kind === kind),
-  );
-  // The controllers wait for the restarted nodes. So do new nodes, which would be left over if the change is undone.
-  const isHeld = ({ kind, name }: MemberPlan) =>
-    restart.nodes.length > 0 && (kind === 'controller-manager' || (kind === 'node' && !before.has(name)));
-  const unheld = (members: readonly MemberPlan[]) => members.filter((member) => !isHeld(member));
-  const outcome = { withoutPlugin: [] as string[], changes: [] as string[], areNodesMissing: false };
-  const { withoutPlugin } = outcome;
-  const steps: (Step | false)[] = [
-    managesMembers && {
-      title: 'Creating certificates',
-      run: () => writeMemberFiles(lab),
-    },
-    { title: `Preparing the network (${plan.driver})`, run: (tell) => driver.prepare(lab, tell) },
-    restart.members.length > 0 && {
-      title: `Stopping ${listNames(restart.members.map(({ name }) => name))}`,
-      async run(tell) {
-        await restart.stop(tell);
-        outcome.areNodesMissing = restart.nodes.length > 0;
-        sinceMs = (await driver.wake?.(tell)) ?? Date.now();
-      },
-    },
-    {
-      title: `Starting ${first.length} members`,
-      async run(tell) {
-        if (restart.members.length === 0) await restart.stop();
-        await start(unheld(first), tell);
-        if (lost !== undefined)
-          throw new Error(
-            `the nodes have started, but the API is down until ${lost.name} has a static pod manifest`,
-          );
-      },
-    },
-    // Skip this step in a light lab (all components in one process), because loading the etcd client takes about as long as starting the
-    // whole lab.
-    !hasEmbeddedEtcd && {
-      title: 'Waiting for etcd to elect a leader',
-      run: (tell) => storeReady({ ...waiter, tell }),
-    },
-    !hasBuiltInRoles && {
-      title: `Creating RBAC roles and starting ${needed.length - first.length} more members`,
-      async run(tell) {
-        await rolesReady({ ...waiter, tell });
-        await start(unheld(needed));
-      },
-    },
-    restart.nodes.length > 0 && {
-      title: 'Waiting for the restarted nodes',
-      async run(tell) {
-        await nodesReady({ ...waiter, tell }, started, sinceMs, restart.nodes);
-        outcome.areNodesMissing = false;
-        await start(needed.filter(isHeld));
-      },
-    },
-    {
-      title: `Waiting for nodes to ${hasOwnCni ? 'register' : 'be Ready'}`,
-      async run(tell) {
-        withoutPlugin.push(...(await nodesReady({ ...waiter, tell }, started, sinceMs)));
-        outcome.changes.push(...(await nodesLabelled({ ...waiter, tell })));
-      },
-    },
-    {
-      title: 'Waiting for the scheduler and controllers',
-      run: (tell, skip) =>
-        Promise.all([
-          controllersReady({ ...waiter, tell }, needed, started, sinceMs),
-          advertiseRegistry(lab).catch((error: unknown) =>
-            skip(`Could not write the ConfigMap local-registry-hosting: ${errorMessage(error)}`),
-          ),
-          // In a lab with kubeadm's objects, the next step writes cluster-info.
-          !hasKubeadmObjects(plan) &&
-            ensureClusterInfo(lab).catch((error: unknown) =>
-              skip(`Could not write the ConfigMap cluster-info: ${errorMessage(error)}`),
-            ),
-        ]),
-    },
-    hasIngressOff(plan) && {
-      title: 'Removing the add-ons that are turned off',
-      async run(_, skip) {
-        const { removeAddonObjects } = await import('../addons/turn-off.ts');
-        using client = await adminClient(lab);
-        await removeAddonObjects(client, addons).catch((error: unknown) =>
-          skip(`Could not remove the objects of the add-ons that are turned off: ${errorMessage(error)}`),
-        );
-      },
-    },
-    hasKubeadmObjects(plan) && {
-      title: 'Waiting for the pods in kube-system',
-      run: async (tell, skip) =>
-        (await import('../addons/install.ts')).addonsReady(
-          { ...waiter, tell },
-          { started, sinceMs, withoutPlugin },
-          skip,
-        ),
-    },
-    !hasOwnCni &&
-      !hasKubeadmObjects(plan) && {
-        title: 'Waiting for DNS',
-        isSkipped: !hasBuiltInCni,
-        run: (tell) => dnsReady({ ...waiter, tell }),
-      },
-    isMinikubeProfile &&
-      plan.addons !== undefined && {
-        title: 'Waiting for the add-ons',
-        async run(tell, skip) {
-          const { syncMinikubeAddons } = await import('../addons/minikube.ts');
-          using client = await adminClient(lab);
-          const brief = { ...waiter, tell, waitMs: Math.min(waiter.waitMs, ADDONS_MS) };
-          await syncMinikubeAddons(client, plan)
-            .then((check) => until('the add-ons', brief, check))
-            .catch((error: unknown) => skip(`The add-ons are not ready: ${errorMessage(error)}`));
-        },
-      },
-    new SaveFolder(lab.folder.images).isFirstDue &&
-      canBeSaved && {
-        title: 'Saving the initial state for "kubelab reset"',
-        async run(_, skip) {
-          // Check again, because a Docker Compose lab may have saved its initial state while the earlier steps ran.
-          if (!new SaveFolder(lab.folder.images).isFirstDue) return;
-          await saveFirstReady(labSite(lab), hasBuiltInCni && hasAddon(plan, 'gateway-api')).catch(
-            (error: unknown) =>
-              skip(`Could not save the initial state for "kubelab reset": ${errorMessage(error)}`),
-          );
-        },
-      },
-    standby.length > 0 && {
-      title: `Starting ${standby.length} standby members`,
-      run: () => start(standby),
-    },
-    plan.insecurePort !== undefined && {
-      title: `Starting the unauthenticated proxy on 127.0.0.1:${plan.insecurePort}`,
-      run: () => startProxy(lab),
-    },
-  ];
-  return { steps: steps.filter((step) => step !== false), outcome };
+  return progress.withoutPlugin;
 }
 
 /** Starts a joined lab, whose only member is a node that belongs to another lab's cluster. */
