@@ -14,7 +14,7 @@ export function hasLongTests(file: string): boolean {
 }
 
 function laneOf(file: string): Lane {
-  if (file === 'tests/smoke.test.ts') return 'smoke';
+  if (file === 'tests/lab.smoke.test.ts') return 'smoke';
   if (file.startsWith('tests/beside/')) return 'beside';
   if (file.startsWith('tests/guest/')) return 'guest';
   if (file.endsWith('.long.test.ts')) return 'long';

@@ -11,7 +11,7 @@ import { editorText } from '../support/editor.ts';
 import { TestLab } from '../support/lab.ts';
 import type { Node, Pod } from '../support/objects.ts';
 
-/** Tests the dashboard in a real browser, with hollow nodes. Tests that need containers are in `smoke.test.ts`. */
+/** Tests the dashboard in a real browser, with hollow nodes. Tests that need containers are in `lab.smoke.test.ts`. */
 const browserPath = findBrowser();
 const WAIT_MS = 60_000;
 const PHONE = { width: 390, height: 844 };

@@ -30,7 +30,7 @@ export const SERVERS = /^(prometheus |node packages|etcd --|\.\/kubelab etcd-lit
 /** Commands that need more setup than the documentation tests provide. Each is listed with the test that covers it instead. */
 export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = [
   [/^npm test\b/, 'scripts/test.sh'],
-  [/npm run test:long -- --(resume|failed|shard)/, 'scripts/run-tests.e2e.test.ts'],
+  [/npm run test:long -- --(resume|failed|shard)/, 'scripts/run-tests.long.test.ts'],
   [/npm run test:long (tests\/)?sequences/, 'tests/sequences/generated.long.test.ts'],
   [/npm run test:long writes/, 'tests/writes/writes.long.test.ts'],
   [/\/tmp\/(kind\.conf|pods\.tar)/, 'tests/pods/pods.long.test.ts'],
@@ -42,11 +42,11 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
   [/docker-compose\.(dual|mtu)\.yml/, 'tests/installation/compose-ipv6.long.test.ts'],
   [/^KUBELAB_CAP_/, 'packages/lab/src/compose/require-engine.test.ts'],
   [/^(\w+=\S+ )?docker compose /, 'tests/installation/compose.e2e.test.ts'],
-  [/^(curl .*loadBalancer|\.\/kubelab open svc)/, 'tests/network/incoming-traffic.e2e.test.ts'],
-  [/kubelab envtest|TEST_ASSET_/, 'tests/clients/envtest.e2e.test.ts'],
+  [/^(curl .*loadBalancer|\.\/kubelab open svc)/, 'tests/network/incoming-traffic.long.test.ts'],
+  [/kubelab envtest|TEST_ASSET_/, 'tests/clients/envtest.long.test.ts'],
   [/^kubelab crashtest --manifests /, 'tests/crashtest/manifests.long.test.ts'],
   [/^kubelab crashtest /, 'tests/crashtest/crashtest.long.test.ts'],
-  [/^\.\/kubelab (learn|down --name learn)\b/, 'tests/learn/learn.e2e.test.ts'],
+  [/^\.\/kubelab (learn|down --name learn)\b/, 'tests/learn/learn-checks.long.test.ts'],
   [/^KUBELAB_KIND_EXTRAS=\S+ kind/, 'tests/kind/kind-hollow.long.test.ts'],
   [/^(\.\/kubelab kind|kind|export PATH="\$PWD\/bin:)/, 'tests/kind/kind.long.test.ts'],
   [/^(\.\/kubelab )?minikube |\$\(minikube /, 'tests/kind/minikube.long.test.ts'],

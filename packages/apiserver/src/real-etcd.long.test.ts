@@ -19,7 +19,7 @@ function run(file: string): Promise<{ readonly passed: boolean; readonly output:
 }
 
 suite('an API server on a real etcd', { skip, timeout: 600_000 }, () => {
-  for (const file of ['apiserver.e2e.test.ts', 'high-availability.e2e.test.ts']) {
+  for (const file of ['apiserver.long.test.ts', 'high-availability.long.test.ts']) {
     test(`${file} passes on real etcd, as it does on etcd-lite`, async () => {
       const { passed, output } = await run(file);
       assert.match(output, /pass [1-9]/);
