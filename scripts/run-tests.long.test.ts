@@ -42,7 +42,7 @@ function repository(t: TestContext, files: Readonly<Record<string, string>>) {
   for (const path of COPIED) cpSync(join(ROOT, path), join(root, path), { recursive: true });
   write('package.json', '{ "type": "module" }');
   write('.gitignore', '.cache');
-  for (const [name, code] of Object.entries(files)) write(`tests/${name}.test.ts`, code + fixture(name));
+  for (const [name, code] of Object.entries(files)) write(`tests/${name}.e2e.test.ts`, code + fixture(name));
   const script =
     'git init -q && git add . && git -c user.name=test -c user.email=test@localhost commit -qm test';
   execFileSync('sh', ['-c', script], { cwd: root });
@@ -70,7 +70,7 @@ function repository(t: TestContext, files: Readonly<Record<string, string>>) {
     run: (...args: string[]) => start(...args).ended,
     remove: (path: string) => rmSync(join(root, path)),
     saved: (name: string) =>
-      JSON.parse(read(`.cache/test-results/e2e/tests/${name}.test.ts.json`)) as SavedResult,
+      JSON.parse(read(`.cache/test-results/e2e/tests/${name}.e2e.test.ts.json`)) as SavedResult,
   };
 }
 
@@ -96,7 +96,7 @@ for (const [signal, target] of [
     const interrupted = await first.ended;
     assert.notEqual(interrupted.code, 0);
     if (signal !== 'SIGKILL') assert.match(interrupted.output, /^failed .*interrupted .* --resume/m);
-    assert.deepEqual(repo.saved('a').skips, ['tests/a.test.ts: other: needs a tool']);
+    assert.deepEqual(repo.saved('a').skips, ['tests/a.e2e.test.ts: other: needs a tool']);
 
     repo.remove('.cache/hold-b');
     const { code, output, log } = await repo.run('--jobs=1', '--resume');
@@ -115,11 +115,14 @@ test('--failed repeats the failed files, and a pass at the same commit is flaky'
 
   const resumed = await repo.run('--resume');
   assert.deepEqual([resumed.code, resumed.log], [1, '']);
-  assert.match(resumed.output, /^failed {3}tests\/b.test.ts: works: broken\n1 passed, 1 failed, 0 skipped$/m);
+  assert.match(
+    resumed.output,
+    /^failed {3}tests\/b.e2e.test.ts: works: broken\n1 passed, 1 failed, 0 skipped$/m,
+  );
 
   const retried = await repo.run('--failed');
   assert.deepEqual([retried.code, retried.log], [0, '+b -b']);
-  assert.match(retried.output, /^flaky {4}tests\/b.test.ts: works: broken$/m);
+  assert.match(retried.output, /^flaky {4}tests\/b.e2e.test.ts: works: broken$/m);
   assert.match((await repo.run('--resume')).output, /^2 passed, 0 failed, 0 skipped, 1 flaky$/m);
 });
 
@@ -128,7 +131,7 @@ test('after an edit, a pass is not flaky, and --resume ignores the older results
   await repo.run();
   assert.equal(repo.saved('b').result, 'failed');
 
-  repo.write('tests/b.test.ts', fixture('b'));
+  repo.write('tests/b.e2e.test.ts', fixture('b'));
   await repo.run('--failed');
   assert.equal(repo.saved('b').result, 'passed');
   assert.match(repo.saved('b').commit ?? '', new RegExp(`^${repo.saved('a').commit}\\+\\w{8}$`));

@@ -14,15 +14,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import {
-  batchesOf,
-  filesInShard,
-  filesOf,
-  hasLongTests,
-  type Lane,
-  needOf,
-  ROOT,
-} from './test-runner/lanes.ts';
+import { batchesOf, filesInShard, filesOf, type Lane, needOf, ROOT } from './test-runner/lanes.ts';
 import { LAB_LISTS, removeLeftoverLabs } from './test-runner/leftover-labs.ts';
 import { exitWithUsageError, readOptions } from './test-runner/options.ts';
 import { runProcess } from './test-runner/run-process.ts';
@@ -57,8 +49,7 @@ const interruption = new AbortController();
 async function* report(lane: Lane, files: readonly string[]): AsyncGenerator<string | Buffer> {
   const { signal } = interruption;
   const limitMs = FILE_MINUTES_MAX[lane] * 60_000;
-  const isThorough = lane === 'long' && files.some(hasLongTests);
-  const options = { limitMs, isBatch: lane === 'unit', isThorough, pattern: flags.case, signal };
+  const options = { limitMs, isBatch: lane === 'unit', pattern: flags.case, signal };
   if (signal.aborted) return;
   if (!flags.savesResults) return yield* runProcess(files, summary, options);
 

@@ -8,24 +8,16 @@ export type Lane = (typeof LANES)[number];
 
 const read = (file: string) => readFileSync(join(ROOT, file), 'utf8');
 
-/** Reports whether the file imports `longTest` or `repetitions`. The `long` lane runs such a file too. */
-export function hasLongTests(file: string): boolean {
-  return /^import \{[^}]*\b(longTest|repetitions)\b/m.test(read(file));
-}
-
-function laneOf(file: string): Lane {
-  if (file === 'tests/lab.smoke.test.ts') return 'smoke';
-  if (file.startsWith('tests/beside/')) return 'beside';
-  if (file.startsWith('tests/guest/')) return 'guest';
-  if (file.endsWith('.long.test.ts')) return 'long';
-  return file.endsWith('.e2e.test.ts') || /^tests\/(?!sim\/|pods\/|sequences\/)/.test(file) ? 'e2e' : 'unit';
+/** The suffix decides: `a.long.test.ts` is in the lane `long`, and `a.test.ts` is a unit test. */
+export function laneOf(file: string): Lane {
+  return LANES.find((lane) => file.endsWith(`.${lane}.test.ts`)) ?? 'unit';
 }
 
 /** Returns the lane's test files whose paths contain any of `words`. Files in `tests/` come first, because they take the longest. */
 export function filesOf(lane: Lane, words: readonly string[]): string[] {
   return ['tests', 'packages/*/src', 'scripts', 'images', 'bench']
     .flatMap((folder) => globSync(`${folder}/**/*.test.ts`, { cwd: ROOT }).toSorted())
-    .filter((file) => laneOf(file) === lane || (lane === 'long' && hasLongTests(file)))
+    .filter((file) => laneOf(file) === lane)
     .filter((file) => words.length === 0 || words.some((word) => file.includes(word)));
 }
 

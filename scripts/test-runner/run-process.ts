@@ -10,8 +10,6 @@ export interface ProcessOptions {
   readonly limitMs: number;
   /** Whether the files are loaded by `batch.ts`. If false, there must be exactly one file. */
   readonly isBatch: boolean;
-  /** If true, a file that has both quick and long tests runs its long tests instead of its quick ones. */
-  readonly isThorough?: boolean;
   /** Selects tests by their titles. */
   readonly pattern?: string | undefined;
   /** Stops the process. */
@@ -37,7 +35,7 @@ export function runProcess(files: readonly string[], summary: Summary, options: 
 }
 
 async function* eventsOf(files: readonly string[], options: ProcessOptions) {
-  const { limitMs, isBatch, isThorough = false, pattern, signal } = options;
+  const { limitMs, isBatch, pattern, signal } = options;
   const paths = files.map((file) => resolve(ROOT, file));
   const stopping = new AbortController();
   const running = new Set<string>();
@@ -55,7 +53,6 @@ async function* eventsOf(files: readonly string[], options: ProcessOptions) {
     // Each test process collects its own internal errors.
     env: {
       ...process.env,
-      KUBELAB_TEST_THOROUGH: isThorough ? '1' : '0',
       KUBELAB_INTERNAL_ERRORS_FILE: undefined,
     },
     signal: AbortSignal.any([stopping.signal, signal ?? stopping.signal]),

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite } from 'node:test';
-import { eventually, longTest } from '@kubelab/component-base/testing';
+import { eventually } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { COMMANDS } from '../../packages/cli/src/commands/index.ts';
 import { ensureImage } from '../../packages/lab/src/drivers/docker/image.ts';
@@ -244,9 +244,7 @@ suite('commands run in a terminal by a non-root user', { skip, timeout: 900_000 
   });
 
   for (const [command, step] of Object.entries(STEPS)) {
-    // `learn` starts a large lab of its own, and depends on no other step.
-    if (command === 'learn') longTest(command, async () => void (await step()));
-    else if (PREREQUISITES.has(command)) prerequisite(command, step);
+    if (PREREQUISITES.has(command)) prerequisite(command, step);
     else test(command, step);
   }
 });

@@ -4,8 +4,8 @@ import { mkdtempSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, suite } from 'node:test';
-import { eventually, longTest, test } from '@kubelab/component-base/testing';
+import { after, before, suite, test } from 'node:test';
+import { eventually } from '@kubelab/component-base/testing';
 import { baseImage } from '../../images/base.ts';
 import { ensureImage } from '../../packages/lab/src/drivers/docker/image.ts';
 import { addCompanyFiles, writeFreshClone } from '../support/clone.ts';
@@ -60,11 +60,8 @@ suite('the node image', { skip, timeout: 1_800_000 }, () => {
     assert.match(await inImage('cat /kubelab/NOTICE'), /kubectl explain/);
   });
 
-  for (const [builder, declare] of [
-    ['BuildKit', test],
-    ['the classic builder', longTest],
-  ] as const)
-    declare(`${builder} uses a corporate npm mirror with a proxy, a private CA and a login`, async () => {
+  for (const builder of ['BuildKit', 'the classic builder'])
+    test(`${builder} uses a corporate npm mirror with a proxy, a private CA and a login`, async () => {
       const clone = join(folder, builder);
       await writeFreshClone(clone, '\r\n');
       const mirror = await startPrivateServer(await addressForContainers());
@@ -102,34 +99,28 @@ suite('the node image', { skip, timeout: 1_800_000 }, () => {
       assert.ok(proxy.tunnels > 0);
     });
 
-  longTest(
-    'the node image builds from a fresh clone with DOCKER_BUILDKIT=0, and includes the dashboard and the bundles',
-    async (t) => {
-      const clone = join(folder, 'whole');
-      await writeFreshClone(clone, '\r\n');
-      await addCompanyFiles(clone);
-      t.after(() => execute('docker', ['rmi', 'kubelab-test:classic']));
-      const base = `--build-arg=NODE_BASE=${await baseImage(() => undefined)}`;
-      const words = [
-        'build',
-        '--force-rm',
-        base,
-        '-t=kubelab-test:classic',
-        `-f=${clone}/images/Dockerfile`,
-        clone,
-      ];
-      must('build', await execute('docker', words, { env: { DOCKER_BUILDKIT: '0' }, timeoutMs: 900_000 }));
-      const script =
-        'ls packages/dashboard/dist/index.html .cache/members/current/node.js; sh /kubelab/images/member.sh lb --help';
-      assert.match(await inImage(script, 'kubelab-test:classic'), /Usage: kubelab lb/);
-    },
-  );
+  test('the node image builds from a fresh clone with DOCKER_BUILDKIT=0, and includes the dashboard and the bundles', async (t) => {
+    const clone = join(folder, 'whole');
+    await writeFreshClone(clone, '\r\n');
+    await addCompanyFiles(clone);
+    t.after(() => execute('docker', ['rmi', 'kubelab-test:classic']));
+    const base = `--build-arg=NODE_BASE=${await baseImage(() => undefined)}`;
+    const words = [
+      'build',
+      '--force-rm',
+      base,
+      '-t=kubelab-test:classic',
+      `-f=${clone}/images/Dockerfile`,
+      clone,
+    ];
+    must('build', await execute('docker', words, { env: { DOCKER_BUILDKIT: '0' }, timeoutMs: 900_000 }));
+    const script =
+      'ls packages/dashboard/dist/index.html .cache/members/current/node.js; sh /kubelab/images/member.sh lb --help';
+    assert.match(await inImage(script, 'kubelab-test:classic'), /Usage: kubelab lb/);
+  });
 
-  for (const [runtime, declare] of [
-    ['docker', test],
-    ['containerd', longTest],
-  ] as const)
-    declare(`${runtime} pulls over TLS with a login, using the machine's proxy and private CA`, async (t) => {
+  for (const runtime of ['docker', 'containerd'])
+    test(`${runtime} pulls over TLS with a login, using the machine's proxy and private CA`, async (t) => {
       const lab = new TestLab('pulltest');
       t.after(() => lab.remove());
       const registry = await startPrivateServer(await addressForContainers());

@@ -3,19 +3,19 @@ import { existsSync } from 'node:fs';
 import { copyFile, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { longTest, test } from '@kubelab/component-base/testing';
+import { test } from 'node:test';
 import { installNodeAndNpm, MACHINE_PATH, writeFreshClone } from '../support/clone.ts';
 import { execute, must, ROOT, TestLab } from '../support/lab.ts';
 
 /** The first release of Node.js 26, and the latest one with the previous and the next version of npm. */
 const VERSIONS = [
-  ['26.0.0', '11.12.1', test],
-  ['26.15.1', '10.9.0', longTest],
-  ['26.15.1', '12.2.3', longTest],
+  ['26.0.0', '11.12.1'],
+  ['26.15.1', '10.9.0'],
+  ['26.15.1', '12.2.3'],
 ] as const;
 
-for (const [node, npm, declare] of VERSIONS)
-  declare(`npm start brings up a lab in a fresh clone with Node ${node} and npm ${npm}`, async (t) => {
+for (const [node, npm] of VERSIONS)
+  test(`npm start brings up a lab in a fresh clone with Node ${node} and npm ${npm}`, async (t) => {
     const lab = new TestLab('npmstart');
     t.after(() => lab.remove());
     const clone = join(lab.home, 'My Projects', 'kube lab');

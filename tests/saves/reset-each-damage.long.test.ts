@@ -10,7 +10,7 @@ import { KubeConfig, type KubernetesObject, makeInformer } from '@kubernetes/cli
 import { type Damage, OF_MEMBERS, OF_OBJECTS, OF_THE_API } from '../support/damage.ts';
 import { ROOT, TestLab } from '../support/lab.ts';
 import { APPS, CORE, definitionOf, DEFINITIONS, SavedLab, TAB, TABS, WAIT_MS } from '../support/saved-lab.ts';
-import { longTest, prerequisite, test } from '../support/story.ts';
+import { prerequisite, test } from '../support/story.ts';
 
 const DAMAGE = { ...OF_OBJECTS, ...OF_THE_API, ...OF_MEMBERS } satisfies Record<string, Damage>;
 /** Each kind of damage occurs at least once. `reset.long.test.ts` mixes them at random. */
@@ -63,7 +63,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     await lab.assertContents(saved, 'after the restart of all pods');
   });
 
-  async function checkInformers(t: TestContext, isWanted: (round: number) => boolean): Promise<void> {
+  async function checkInformers(t: TestContext): Promise<void> {
     const config = new KubeConfig();
     config.loadFromFile(lab.kubeconfig);
     let isOver = false;
@@ -89,7 +89,6 @@ suite('saves and resets', { timeout: 900_000 }, () => {
       return Promise.all(informers.map(({ informer }) => informer.stop()));
     });
     for (const [round, names] of ROUNDS.entries()) {
-      if (!isWanted(round)) continue;
       for (const name of names) await DAMAGE[name](lab, (things) => things[round % things.length] as never);
       const said = await reset(`after ${names.join(', ')}`);
       assert.equal(said.includes('rebuilding etcd'), /store/.test(names.join()), said);
@@ -106,13 +105,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     );
   }
 
-  test("the JavaScript client's informer caches match the API server after each reset (every third round)", (t) =>
-    checkInformers(t, (round) => round % 3 === 0));
-
-  longTest(
-    "the JavaScript client's informers match the API server after each reset (the rounds that the short test skips)",
-    (t) => checkInformers(t, (round) => round % 3 !== 0),
-  );
+  test("the JavaScript client's informer caches match the API server after each reset", checkInformers);
 
   test("a CRD's new schema takes effect even if its generation number was already used before a reset", async () => {
     for (const field of ['first', 'second']) {
@@ -187,26 +180,23 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     },
   );
 
-  longTest(
-    'backups include saved states, and "kubelab reset" with no name restores a stopped lab to "first-ready"',
-    async (t) => {
-      const copy = new TestLab('resetcopy');
-      t.after(() => copy.remove());
-      await lab.ok(['reset']);
-      await lab.ok(['backup', join(lab.home, 'backup')]);
-      await copy.ok(['restore', join(lab.home, 'backup')]);
-      assert.match(await copy.ok(['reset', 'shop']), /1 volume differed, 10 pods recreated/);
-      await lab.ok(['reset', 'shop']);
-      await lab.ok(['stop']);
-      assert.match(
-        await lab.ok(['saves']),
-        /^NAME .*\nfirst-ready .*\n(before-reset-2 .*\n)?shop .* 1 +2 +\d+ kB\nbefore-reset .*\n$/,
-      );
-      assert.match((await lab.kubelab(['save', 'stopped'])).stderr, /the lab's etcd is not responding/);
-      await lab.ok(['reset']);
-      await lab.assertContents(firstReady, 'after a reset to first-ready');
-    },
-  );
+  test('backups include saved states, and "kubelab reset" with no name restores a stopped lab to "first-ready"', async (t) => {
+    const copy = new TestLab('resetcopy');
+    t.after(() => copy.remove());
+    await lab.ok(['reset']);
+    await lab.ok(['backup', join(lab.home, 'backup')]);
+    await copy.ok(['restore', join(lab.home, 'backup')]);
+    assert.match(await copy.ok(['reset', 'shop']), /1 volume differed, 10 pods recreated/);
+    await lab.ok(['reset', 'shop']);
+    await lab.ok(['stop']);
+    assert.match(
+      await lab.ok(['saves']),
+      /^NAME .*\nfirst-ready .*\n(before-reset-2 .*\n)?shop .* 1 +2 +\d+ kB\nbefore-reset .*\n$/,
+    );
+    assert.match((await lab.kubelab(['save', 'stopped'])).stderr, /the lab's etcd is not responding/);
+    await lab.ok(['reset']);
+    await lab.assertContents(firstReady, 'after a reset to first-ready');
+  });
 
   test('a missing save or an invalid save name gives a clear error', async () => {
     const refusal = async (...words: string[]) => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { request as httpsRequest } from 'node:https';
 import { connect as connectHttp2 } from 'node:http2';
-import { after, before } from 'node:test';
+import { after, before, test } from 'node:test';
 import { ConfigMap, isStatus, Pod } from '@kubelab/api';
 import { createClient } from '@kubelab/client';
 import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
-import { eventually, longTest, test } from '@kubelab/component-base/testing';
+import { eventually } from '@kubelab/component-base/testing';
 import { foreignCertificate, kubectlVersions, type Lab, startLab } from './testing/lab.ts';
 
 let lab: Lab;
@@ -24,8 +24,7 @@ function client(server: string) {
 
 const versions = await kubectlVersions(['1.27', '1.28', '1.29', '1.30', '1.31', '1.32', '1.33']);
 for (const version of versions) {
-  const declare = versions.slice(-2).includes(version) ? test : longTest;
-  declare(`kubectl ${version} can manage an object from creation to deletion`, async () => {
+  test(`kubectl ${version} can manage an object from creation to deletion`, async () => {
     const ns = `v${version.replace('.', '-')}`;
     const run = async (...args: string[]): Promise<string> => {
       const { code, stdout, stderr } = await lab.kubectl(args, { version });
@@ -142,14 +141,8 @@ test('kubectl get -w shows each change as it happens', async () => {
   assert.equal(stdout.split('\n').filter((line) => line.startsWith('seen')).length, 2, stdout);
 });
 
-test('A1 no update is lost when eight REST and gRPC clients each increment a counter 15 times', () =>
-  incrementConcurrently(15));
-
-longTest('A1 no update is lost when eight REST and gRPC clients each increment a counter 100 times', () =>
-  incrementConcurrently(100),
-);
-
-async function incrementConcurrently(increments: number): Promise<void> {
+test('A1 no update is lost when eight REST and gRPC clients each increment a counter 100 times', async () => {
+  const increments = 100;
   const clients = [client(lab.url), client(`grpcs://127.0.0.1:${lab.grpcPort}`)];
   const ref = { name: 'counter', namespace: 'default' };
   await clients[0]?.create(ConfigMap, { metadata: ref, data: { n: '0' } });
@@ -169,7 +162,7 @@ async function incrementConcurrently(increments: number): Promise<void> {
   await Promise.all(Array.from({ length: 8 }, (_, index) => writer(index)));
   assert.equal((await clients[1]?.get(ConfigMap, ref))?.data?.['n'], String(8 * increments));
   for (const one of clients) one.close();
-}
+});
 
 test('E1 a write over REST is immediately visible over gRPC, and vice versa', async () => {
   const [rest, grpc] = [client(lab.url), client(`grpcs://127.0.0.1:${lab.grpcPort}`)];

@@ -3,11 +3,11 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { after, before, describe } from 'node:test';
+import { after, before, describe, test } from 'node:test';
 import { ConfigMap, type ContainerStatus, Event, getCondition, Node, Pod, Secret } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { createLogger, realClock } from '@kubelab/component-base';
-import { eventually, longTest, test } from '@kubelab/component-base/testing';
+import { eventually } from '@kubelab/component-base/testing';
 import type { Runtime } from './core/runtime.ts';
 import { startDonglePlugin } from './optional/devices/testing/dongle-plugin.ts';
 import { dockerRuntime } from './runtime/docker/docker-runtime.ts';
@@ -353,47 +353,43 @@ describe('the kubelet with a real container engine', { skip: skip ?? false }, ()
     await remove('steady');
   });
 
-  longTest(
-    'starting a pod takes at most 1.5 times as long as starting its containers directly on the engine',
-    async (context) => {
-      const median = (values: number[]) =>
-        values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
-      // The first pod makes the kubelet load the pause image, which `timeEngine` needs.
+  test('starting a pod takes at most 1.5 times as long as starting its containers directly on the engine', async (context) => {
+    const median = (values: number[]) => values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
+    // The first pod makes the kubelet load the pause image, which `timeEngine` needs.
+    await client.create(
+      Pod,
+      testPod('first', { terminationGracePeriodSeconds: 0 }, { command: ['sleep', '1000'] }),
+    );
+    await isPhase('first', 'Running');
+    await remove('first');
+    const engineMs: number[] = [];
+    const kubeletMs: number[] = [];
+    for (let i = 0; i < 5; i++) {
+      engineMs.push(await timeEngine(own, i));
+      const name = `quick-${i}`;
+      const done = new Promise<void>((resolve) => {
+        client.intercept((action) => {
+          const isRunning =
+            action.name === name && JSON.stringify(action.body ?? {}).includes('"phase":"Running"');
+          if (action.verb === 'patch' && isRunning) resolve();
+          return undefined;
+        });
+      });
+      const startMs = performance.now();
       await client.create(
         Pod,
-        testPod('first', { terminationGracePeriodSeconds: 0 }, { command: ['sleep', '1000'] }),
+        testPod(name, { terminationGracePeriodSeconds: 0 }, { command: ['sleep', '1000'] }),
       );
-      await isPhase('first', 'Running');
-      await remove('first');
-      const engineMs: number[] = [];
-      const kubeletMs: number[] = [];
-      for (let i = 0; i < 5; i++) {
-        engineMs.push(await timeEngine(own, i));
-        const name = `quick-${i}`;
-        const done = new Promise<void>((resolve) => {
-          client.intercept((action) => {
-            const isRunning =
-              action.name === name && JSON.stringify(action.body ?? {}).includes('"phase":"Running"');
-            if (action.verb === 'patch' && isRunning) resolve();
-            return undefined;
-          });
-        });
-        const startMs = performance.now();
-        await client.create(
-          Pod,
-          testPod(name, { terminationGracePeriodSeconds: 0 }, { command: ['sleep', '1000'] }),
-        );
-        await done;
-        kubeletMs.push(performance.now() - startMs);
-        await remove(name);
-      }
-      const ratio = median(kubeletMs) / median(engineMs);
-      context.diagnostic(
-        `engine ${median(engineMs).toFixed(0)} ms, kubelet ${median(kubeletMs).toFixed(0)} ms, ratio ${ratio.toFixed(2)}`,
-      );
-      assert.ok(ratio < 2.5, `ratio ${ratio}`); // the benchmark measures this precisely; the test only fails if it is far too slow
-    },
-  );
+      await done;
+      kubeletMs.push(performance.now() - startMs);
+      await remove(name);
+    }
+    const ratio = median(kubeletMs) / median(engineMs);
+    context.diagnostic(
+      `engine ${median(engineMs).toFixed(0)} ms, kubelet ${median(kubeletMs).toFixed(0)} ms, ratio ${ratio.toFixed(2)}`,
+    );
+    assert.ok(ratio < 2.5, `ratio ${ratio}`); // the benchmark measures this precisely; the test only fails if it is far too slow
+  });
 });
 
 /** Measures how long the engine takes to create and start the pause and app containers without a kubelet. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { after, afterEach, before, describe } from 'node:test';
-import { eventually, longTest, test } from '@kubelab/component-base/testing';
+import { after, afterEach, before, describe, test } from 'node:test';
+import { eventually } from '@kubelab/component-base/testing';
 import type { EtcdClient } from '@kubelab/rpc/client';
 import { bytesOf, prefixEnd, textOf } from '@kubelab/rpc/etcd';
 import { ProcessCluster } from '../testing/processes.ts';
@@ -54,7 +54,7 @@ describe('failover in a cluster of three processes', () => {
     await assertSameHash();
   });
 
-  longTest('a member recovers after being killed while it is catching up', async () => {
+  test('a member recovers after being killed while it is catching up', async () => {
     const follower = await otherThan(await cluster.leader());
     const writer = startWriter(client, 'c/');
     for (let round = 0; round < 3; round++) {
@@ -76,54 +76,51 @@ describe('failover in a cluster of three processes', () => {
     await assertSameHash();
   });
 
-  longTest(
-    'READ-1 WATCH-1 during a failover, reads from any member are current and a watch sees each write once',
-    async () => {
-      const seen: number[] = [];
-      const prefix = bytesOf('r/');
-      let isCreated = false;
-      const watch = client.watch(
-        { key: prefix, rangeEnd: prefixEnd(prefix) },
-        {
-          onCreated: () => (isCreated = true),
-          onEvents: (events) => seen.push(...events.map(({ kv }) => kv.modRevision)),
-          onEnd: () => undefined,
-        },
+  test('READ-1 WATCH-1 during a failover, reads from any member are current and a watch sees each write once', async () => {
+    const seen: number[] = [];
+    const prefix = bytesOf('r/');
+    let isCreated = false;
+    const watch = client.watch(
+      { key: prefix, rangeEnd: prefixEnd(prefix) },
+      {
+        onCreated: () => (isCreated = true),
+        onEvents: (events) => seen.push(...events.map(({ kv }) => kv.modRevision)),
+        onEnd: () => undefined,
+      },
+    );
+    await eventually('the watch', () => isCreated);
+    const readers = cluster.endpoints.map((endpoint) => cluster.client([endpoint]));
+    const leader = await cluster.leader();
+    let stale = 0;
+    let reads = 0;
+    for (let n = 0; n < 150; n++) {
+      if (n === 50) await cluster.end(leader, 'SIGKILL');
+      if (n === 100) cluster.startMember(leader);
+      const written = await client
+        .put({ key: bytesOf('r/x'), value: bytesOf(String(n)) })
+        .catch(() => undefined);
+      if (written === undefined) continue;
+      const answers = await Promise.allSettled(
+        readers.map((reader) => reader.range({ key: bytesOf('r/x') }, { timeoutMs: 300 })),
       );
-      await eventually('the watch', () => isCreated);
-      const readers = cluster.endpoints.map((endpoint) => cluster.client([endpoint]));
-      const leader = await cluster.leader();
-      let stale = 0;
-      let reads = 0;
-      for (let n = 0; n < 150; n++) {
-        if (n === 50) await cluster.end(leader, 'SIGKILL');
-        if (n === 100) cluster.startMember(leader);
-        const written = await client
-          .put({ key: bytesOf('r/x'), value: bytesOf(String(n)) })
-          .catch(() => undefined);
-        if (written === undefined) continue;
-        const answers = await Promise.allSettled(
-          readers.map((reader) => reader.range({ key: bytesOf('r/x') }, { timeoutMs: 300 })),
-        );
-        for (const answer of answers) {
-          if (answer.status === 'rejected') continue;
-          reads++;
-          if ((answer.value.kvs[0]?.modRevision ?? 0) < written.header.revision) stale++;
-        }
+      for (const answer of answers) {
+        if (answer.status === 'rejected') continue;
+        reads++;
+        if ((answer.value.kvs[0]?.modRevision ?? 0) < written.header.revision) stale++;
       }
-      assert.ok(reads > 250, `${reads} reads`);
-      assert.equal(stale, 0);
-      const { kvs } = await client.range({ key: bytesOf('r/x') });
-      await eventually('the last event', () => seen.at(-1) === kvs[0]?.modRevision);
-      assert.equal(seen.length, kvs[0]?.version, 'one event for each version');
-      assert.deepEqual(
-        seen,
-        [...new Set(seen)].sort((a, b) => a - b),
-      );
-      watch.close();
-      for (const reader of readers) reader.close();
-    },
-  );
+    }
+    assert.ok(reads > 250, `${reads} reads`);
+    assert.equal(stale, 0);
+    const { kvs } = await client.range({ key: bytesOf('r/x') });
+    await eventually('the last event', () => seen.at(-1) === kvs[0]?.modRevision);
+    assert.equal(seen.length, kvs[0]?.version, 'one event for each version');
+    assert.deepEqual(
+      seen,
+      [...new Set(seen)].sort((a, b) => a - b),
+    );
+    watch.close();
+    for (const reader of readers) reader.close();
+  });
 
   test('on SIGTERM, the leader transfers leadership with almost no interruption', async () => {
     const writer = startWriter(client, 'd/');

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, describe } from 'node:test';
+import { after, before, describe, test } from 'node:test';
 import { must } from '@kubelab/component-base';
-import { eventually, longTest, test } from '@kubelab/component-base/testing';
+import { eventually } from '@kubelab/component-base/testing';
 import { ProcessCluster } from '../testing/processes.ts';
 import {
   answering,
@@ -43,43 +43,39 @@ describe('snapshots', { skip }, () => {
     ['etcd-lite', 'etcd', 3],
   ];
   for (const [at, [from, to, size]] of directions.entries()) {
-    const declare = at < 2 ? test : longTest;
-    declare(
-      `a snapshot from ${from} restores to ${size} × ${to} with the same keys, revisions, versions and leases`,
-      async () => {
-        const file = join(folder, `${at}.db`);
-        const source = await ProcessCluster.startWith(1, { program: PROGRAMS[from].serve });
-        const client = source.client();
-        let expected: object;
-        try {
-          await answering(source);
-          await fill(client);
-          expected = await contents(client, must(source.endpoints[0]));
-          await etcdctl(must(source.endpoints[0]), 'snapshot', 'save', file);
-        } finally {
-          client.close();
-          await source.stop();
-        }
-        const restored = await startRestored(to, file, { size });
-        const ours = restored.client();
-        try {
-          const found = await eventually('all members have it', async () => {
-            const all = await Promise.all(restored.endpoints.map((endpoint) => contents(ours, endpoint)));
-            return all.every((each) => JSON.stringify(each) === JSON.stringify(all[0])) && all[0];
-          });
-          assert.deepEqual(found, expected);
-          const { members } = await ours.memberList();
-          assert.equal(members.length, size);
-          // The restored store continues from the snapshot's revision.
-          const { revision } = (await ours.put({ key: Buffer.from('next') })).header;
-          assert.equal(revision, (expected as { revision: number }).revision + 1);
-          assert.equal((await ours.leaseRevoke({ ID: LEASE })).header.revision, revision + 1);
-        } finally {
-          ours.close();
-          await restored.stop();
-        }
-      },
-    );
+    test(`a snapshot from ${from} restores to ${size} × ${to} with the same keys, revisions, versions and leases`, async () => {
+      const file = join(folder, `${at}.db`);
+      const source = await ProcessCluster.startWith(1, { program: PROGRAMS[from].serve });
+      const client = source.client();
+      let expected: object;
+      try {
+        await answering(source);
+        await fill(client);
+        expected = await contents(client, must(source.endpoints[0]));
+        await etcdctl(must(source.endpoints[0]), 'snapshot', 'save', file);
+      } finally {
+        client.close();
+        await source.stop();
+      }
+      const restored = await startRestored(to, file, { size });
+      const ours = restored.client();
+      try {
+        const found = await eventually('all members have it', async () => {
+          const all = await Promise.all(restored.endpoints.map((endpoint) => contents(ours, endpoint)));
+          return all.every((each) => JSON.stringify(each) === JSON.stringify(all[0])) && all[0];
+        });
+        assert.deepEqual(found, expected);
+        const { members } = await ours.memberList();
+        assert.equal(members.length, size);
+        // The restored store continues from the snapshot's revision.
+        const { revision } = (await ours.put({ key: Buffer.from('next') })).header;
+        assert.equal(revision, (expected as { revision: number }).revision + 1);
+        assert.equal((await ours.leaseRevoke({ ID: LEASE })).header.revision, revision + 1);
+      } finally {
+        ours.close();
+        await restored.stop();
+      }
+    });
   }
 
   for (const [from, to] of [
