@@ -2,18 +2,29 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
+import { commandOf } from '../tests/support/traces.ts';
 import { ROOT } from './test-runner/lanes.ts';
 import type { SavedResult } from './test-runner/saved-results.ts';
 
 const COPIED = [
   'scripts/run-tests.ts',
   'scripts/test-runner',
+  'tests/support/if-killed.ts',
   'packages/component-base/src/testing/internal-errors.ts',
 ];
 
@@ -40,6 +51,7 @@ function repository(t: TestContext, files: Readonly<Record<string, string>>) {
   };
 
   for (const path of COPIED) cpSync(join(ROOT, path), join(root, path), { recursive: true });
+  symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'));
   write('package.json', '{ "type": "module" }');
   write('.gitignore', '.cache');
   for (const [name, code] of Object.entries(files)) write(`tests/${name}.e2e.test.ts`, code + fixture(name));
@@ -65,6 +77,7 @@ function repository(t: TestContext, files: Readonly<Record<string, string>>) {
 
   return {
     read,
+    has: (path: string) => existsSync(join(root, path)),
     write,
     start,
     run: (...args: string[]) => start(...args).ended,
@@ -74,21 +87,29 @@ function repository(t: TestContext, files: Readonly<Record<string, string>>) {
   };
 }
 
-/** Lists a lab as `TestLab` does. */
+/** If the file is held, it registers a lab as `TestLab` does, and starts a process that ignores signals. */
 const WITH_LAB = `
-  import { mkdirSync, writeFileSync } from 'node:fs';
-  const home = process.cwd() + '/.cache/home';
-  if (existsSync('.cache/hold-b')) mkdirSync(home + '/lab', { recursive: true });
-  writeFileSync(process.env.KUBELAB_TEST_LAB_LISTS + '/' + process.pid, JSON.stringify({ home, name: 'lab' }));`;
+  import { spawn } from 'node:child_process';
+  import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+  import { removeLabsIfKilled } from './support/if-killed.ts';
+  if (existsSync('.cache/hold-b')) {
+    removeLabsIfKilled(process.cwd() + '/.cache/home');
+    mkdirSync('.cache/home/lab', { recursive: true });
+    writeFileSync('.cache/home/lab/lab.json', '');
+    const child = spawn('sh', ['-c', 'trap "" INT TERM; exec sleep 100'], { stdio: 'ignore' });
+    child.unref();
+    writeFileSync('.cache/child', String(child.pid));
+  }`;
 
 for (const [signal, target] of [
+  ['SIGKILL', 'runner'],
   ['SIGKILL', 'process group'],
   ['SIGINT', 'process group'],
   ['SIGTERM', 'runner'],
 ] as const)
-  test(`after ${signal} to the ${target}, --resume runs only the unfinished files`, async (t) => {
+  test(`after ${signal} to the ${target}, the lab is removed, and --resume runs only the unfinished files`, async (t) => {
     const repo = repository(t, { a: `test('other', { skip: 'needs a tool' });`, b: WITH_LAB, c: '' });
-    repo.write('kubelab', '#!/bin/sh\necho "$@" >>.cache/kubelab-calls; rm -r "$KUBELAB_HOME/$3"');
+    repo.write('kubelab', '#!/bin/sh\necho "$@" >>.cache/kubelab-calls');
     repo.write('.cache/hold-b');
     const first = repo.start('--jobs=1');
     await eventually('b has started', () => repo.read('.cache/log').includes('+b'), 60_000);
@@ -97,6 +118,9 @@ for (const [signal, target] of [
     assert.notEqual(interrupted.code, 0);
     if (signal !== 'SIGKILL') assert.match(interrupted.output, /^failed .*interrupted .* --resume/m);
     assert.deepEqual(repo.saved('a').skips, ['tests/a.e2e.test.ts: other: needs a tool']);
+    const isClean = () => !repo.has('.cache/home') && commandOf(repo.read('.cache/child')) === '';
+    if (signal === 'SIGKILL') await eventually('the watchdog has cleaned up', isClean, 60_000);
+    assert.ok(isClean());
 
     repo.remove('.cache/hold-b');
     const { code, output, log } = await repo.run('--jobs=1', '--resume');
@@ -105,6 +129,16 @@ for (const [signal, target] of [
     assert.equal(code, 0);
     assert.equal(repo.read('.cache/kubelab-calls'), 'down --name lab\n');
   });
+
+test('a file fails if its lab cannot be removed, and the folder is kept', async (t) => {
+  const repo = repository(t, { b: `${WITH_LAB} rmSync('.cache/hold-b');` });
+  repo.write('kubelab', '#!/bin/sh\necho busy >&2; exit 1');
+  repo.write('.cache/hold-b');
+
+  const { code, output } = await repo.run();
+  assert.match(output, /^failed {3}tests\/b.e2e.test.ts: could not remove .*home: busy$/m);
+  assert.deepEqual([code, repo.has('.cache/home/lab')], [1, true]);
+});
 
 test('--failed repeats the failed files, and a pass at the same commit is flaky', async (t) => {
   const repo = repository(t, { a: '', b: '' });

@@ -4,18 +4,24 @@
  * `unit` include the file's path. docs/internals/testing.md describes the other flags.
  * Without a lane it runs what `npm test` runs: the checks, `unit` and `smoke`.
  *
- * The lanes are `unit` (needs nothing installed), `smoke` (one real lab), `e2e` (installation, every driver and every component as a real
- * process), `long` (slow and exhaustive tests), `beside` (a lab compared with Kubernetes) and `guest` (in a virtual machine).
+ * A file's suffix decides its lane: `unit` (no lab), `smoke` (two small labs), `e2e` (the gate: each driver,
+ * Compose, the package and the last release's data), `long` (everything else), `beside` (a lab compared with
+ * Kubernetes) or `guest` (in a virtual machine).
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { setTimeout as delay } from 'node:timers/promises';
 import { batchesOf, filesInShard, filesOf, type Lane, needOf, ROOT } from './test-runner/lanes.ts';
-import { LAB_LISTS, removeLeftoverLabs } from './test-runner/leftover-labs.ts';
+import {
+  type Leftover,
+  LIST_VARIABLE,
+  removeAbandoned,
+  removeLeftovers,
+  startWatchdog,
+} from './test-runner/leftovers.ts';
 import { exitWithUsageError, readOptions } from './test-runner/options.ts';
 import { runProcess } from './test-runner/run-process.ts';
 import { currentCommit, type SavedResult, savedResult, saveResult } from './test-runner/saved-results.ts';
@@ -44,23 +50,37 @@ const JOBS: Readonly<Record<Lane, number>> = {
 const flags = readOptions();
 const summary = new Summary(process.env);
 const interruption = new AbortController();
+const runList = startWatchdog();
+let processCount = 0;
+
+/** Runs one test process, adds its results to `results`, and removes whatever it leaves behind. */
+async function* runAndCleanUp(lane: Lane, files: readonly string[], results: Summary) {
+  const list = runList + String(++processCount).padStart(5, '0');
+  yield* runProcess(files, results, {
+    limitMs: FILE_MINUTES_MAX[lane] * 60_000,
+    isBatch: lane === 'unit',
+    pattern: flags.case,
+    env: { [LIST_VARIABLE]: list },
+    signal: interruption.signal,
+  });
+
+  // Unit tests have no labs, so their processes can wait until the end of the run.
+  if (lane !== 'unit') for (const failure of await removeLeftovers(list)) results.fail(files.join(), failure);
+}
 
 /** Runs one test process, and adds its results to the summary. Yields the text that reports them. */
 async function* report(lane: Lane, files: readonly string[]): AsyncGenerator<string | Buffer> {
   const { signal } = interruption;
-  const limitMs = FILE_MINUTES_MAX[lane] * 60_000;
-  const options = { limitMs, isBatch: lane === 'unit', pattern: flags.case, signal };
   if (signal.aborted) return;
-  if (!flags.savesResults) return yield* runProcess(files, summary, options);
+  if (!flags.savesResults) return yield* runAndCleanUp(lane, files, summary);
 
   const [own, commit, startMs] = [new Summary(process.env), currentCommit(), performance.now()];
-  yield* runProcess(files, own, options);
+  yield* runAndCleanUp(lane, files, own);
   // An interrupted file has no result, so `--resume` runs it again.
   if (signal.aborted) return;
 
   const [file, seconds] = [files.join(), Math.round((performance.now() - startMs) / 1000)];
   count(file, saveResult(lane, file, { commit, seconds, ...own.totals }));
-  removeLeftoverLabs();
 }
 
 function count(file: string, saved: SavedResult): void {
@@ -139,7 +159,9 @@ async function runLane(lane: Lane, busy?: Promise<void>): Promise<void> {
  */
 async function runDefault(): Promise<void> {
   const smoke = runInParallel('smoke', 1, [filesOf('smoke', [])]);
-  const checks = spawn('npm', ['run', '--silent', 'check'], { cwd: ROOT, stdio: 'inherit' });
+  const env = { ...process.env, [LIST_VARIABLE]: runList };
+  const checks = spawn('npm', ['run', '--silent', 'check'], { cwd: ROOT, env, stdio: 'inherit' });
+  interruption.signal.addEventListener('abort', () => checks.kill());
   const [code] = await once(checks, 'close');
   if (code !== 0) summary.fail('npm run check', 'see its output at the top');
   await runLane('unit', smoke);
@@ -151,7 +173,7 @@ process.env.NODE_COMPILE_CACHE ??= join(ROOT, 'node_modules/.cache/kubelab');
 // The node image is built once for all files that start a Docker engine (tests/support/engine.ts).
 const images = mkdtempSync(join(tmpdir(), 'kubelab-images-'));
 process.env.KUBELAB_TEST_IMAGES = images;
-process.once('exit', () => rmSync(images, { recursive: true, force: true }));
+writeFileSync(runList, JSON.stringify({ folder: images } satisfies Leftover));
 // Remove the listener limit, because each call to `run` adds listeners to the process and its stdout.
 for (const emitter of [process, process.stdout]) emitter.setMaxListeners(0);
 
@@ -165,9 +187,8 @@ if (flags.lane === 'long') {
 const coverage = flags.coverage ? await import('./test-runner/coverage.ts') : undefined;
 coverage?.startCoverage();
 
-// Remove what a killed run has left behind. A second signal ends the runner at once.
-process.env.KUBELAB_TEST_LAB_LISTS = LAB_LISTS;
-removeLeftoverLabs();
+await removeAbandoned();
+// A second signal ends the runner at once, and leaves the rest to the watchdog.
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, () => interruption.abort(new Error(`interrupted by ${signal}`)));
 
@@ -176,10 +197,8 @@ await (flags.lane === undefined ? runDefault() : runLane(flags.lane));
 if (interruption.signal.aborted) {
   const advice = flags.savesResults ? '; add --resume to continue' : '';
   summary.fail('the run', `${(interruption.signal.reason as Error).message}${advice}`);
-  // Give the test processes time to exit.
-  await delay(1000);
 }
-removeLeftoverLabs();
+for (const failure of await removeLeftovers(runList)) summary.fail('the run', failure);
 
 const lines = [...(coverage?.reportCoverage() ?? []), ...summary.lines()];
 process.stdout.write(`${lines.join('\n')}\n`, () => process.exit(summary.hasPassed ? 0 : 1));

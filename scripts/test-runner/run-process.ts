@@ -12,6 +12,8 @@ export interface ProcessOptions {
   readonly isBatch: boolean;
   /** Selects tests by their titles. */
   readonly pattern?: string | undefined;
+  /** Additional environment variables. */
+  readonly env?: NodeJS.ProcessEnv;
   /** Stops the process. */
   readonly signal?: AbortSignal;
 }
@@ -35,7 +37,7 @@ export function runProcess(files: readonly string[], summary: Summary, options: 
 }
 
 async function* eventsOf(files: readonly string[], options: ProcessOptions) {
-  const { limitMs, isBatch, pattern, signal } = options;
+  const { limitMs, isBatch, pattern, env, signal } = options;
   const paths = files.map((file) => resolve(ROOT, file));
   const stopping = new AbortController();
   const running = new Set<string>();
@@ -53,6 +55,7 @@ async function* eventsOf(files: readonly string[], options: ProcessOptions) {
     // Each test process collects its own internal errors.
     env: {
       ...process.env,
+      ...env,
       KUBELAB_INTERNAL_ERRORS_FILE: undefined,
     },
     signal: AbortSignal.any([stopping.signal, signal ?? stopping.signal]),

@@ -4,6 +4,7 @@ import { mkdtempSync } from 'node:fs';
 import { readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { removeLabsIfKilled } from '../support/if-killed.ts';
 import { execute, must, ROOT } from '../support/lab.ts';
 import { findBusybox } from '../support/test-image.ts';
 import { commandsOf } from './commands.ts';
@@ -34,6 +35,7 @@ export class Workspace {
 
   /** Sets up the folder with a launcher that adds `--driver` to `up`. Otherwise, `up` would pick Docker if it is running. */
   async prepare(driver: string, isSmall = false): Promise<void> {
+    removeLabsIfKilled(join(this.folder, 'home'), this.folder);
     for (const name of ['package.json', 'packages', 'scripts', 'node_modules', '.cache'])
       await symlink(join(ROOT, name), join(this.folder, name));
     // Flags given in the manual page come later, so they override these.

@@ -18,6 +18,7 @@ import { ageCertificates } from '../support/age-certificates.ts';
 import { addCompanyFiles, writeFreshClone } from '../support/clone.ts';
 import { checkControl } from '../support/control.ts';
 import { engineMiscounted, reserveEngine, startEngine } from '../support/engine.ts';
+import { removeProjectIfKilled } from '../support/if-killed.ts';
 import { checkHostNames, checkHostNamesOutsidePods } from '../support/host-server.ts';
 import { folderForLogs } from '../support/kept-logs.ts';
 import {
@@ -138,6 +139,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
 
   before(async () => {
     stopEngine = await startEngine();
+    removeProjectIfKilled(PROJECT, folder);
     apiPort = await freePort();
     pagePort = await freePort();
     webPort = await freePort();

@@ -18,7 +18,9 @@ export function findBrowser(): string | undefined {
  */
 export async function launchBrowser(executablePath: string): Promise<Browser> {
   const { chromium } = await import('playwright-core');
-  return chromium.launch({ executablePath, args: process.getuid?.() === 0 ? ['--no-sandbox'] : [] });
+  const args = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
+  // Playwright's signal handlers would keep the test running. Chromium exits by itself when this process does.
+  return chromium.launch({ executablePath, args, handleSIGTERM: false, handleSIGHUP: false });
 }
 
 /**

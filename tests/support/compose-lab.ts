@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually, freePort } from '@kubelab/component-base/testing';
 import { engineUnavailable } from './engine.ts';
+import { removeProjectIfKilled } from './if-killed.ts';
 import { execute, must, type Outcome, ownName, ROOT, type RunOptions } from './lab.ts';
 
 const COMMAND_MS = 1_200_000;
@@ -31,6 +32,7 @@ export class ComposeLab {
   /** Chooses a project name and free ports in `.env`, as a user would. */
   static async create(): Promise<ComposeLab> {
     const lab = new ComposeLab();
+    removeProjectIfKilled(lab.project, lab.folder);
     let file = await readFile(join(ROOT, 'docker-compose.yml'), 'utf8');
     // No variable changes the ports of etcd.
     for (const port of file.match(/:\d+:2379$/gm) ?? [])

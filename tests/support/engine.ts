@@ -1,13 +1,28 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually, waitForTurn } from '@kubelab/component-base/testing';
 import { otherClaims } from '../../packages/lab/src/folder/claims.ts';
+import { HAS_RUNNER, removeIfKilled } from './if-killed.ts';
 import { execute } from './lab.ts';
+import { commandOf } from './traces.ts';
 
 const IP_FORWARD = '/proc/sys/net/ipv4/ip_forward';
+
+/** An engine that a test has started, and the machine's state before that. */
+export interface OwnEngine {
+  readonly folder: string;
+  readonly pid: number;
+  readonly hadBridge: boolean;
+  readonly forward: string;
+  /** The lines of `iptables-save` that declare the chains DOCKER and FORWARD. */
+  readonly firewall: string;
+}
+
+const addressOf = (folder: string) => `unix://${join(folder, 'docker.sock')}`;
 
 /** Returns the reason why no Docker engine is available for tests, or false. It does not start an engine. */
 export async function engineUnavailable(): Promise<string | false> {
@@ -34,28 +49,27 @@ export async function reserveEngine(): Promise<string | false> {
  */
 export async function startEngine(): Promise<() => Promise<void>> {
   if (await runs('docker', ['version'])) return () => Promise.resolve();
-  const hadBridge = existsSync('/sys/class/net/docker0');
-  const forward = readFileSync(IP_FORWARD, 'utf8');
-  const firewall = await saveFirewall();
+
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-engine-'));
+  const machine = {
+    hadBridge: existsSync('/sys/class/net/docker0'),
+    forward: readFileSync(IP_FORWARD, 'utf8'),
+    firewall: (await saveFirewall()).match(/^:(DOCKER|FORWARD) .*/gm)?.join('\n') ?? '',
+  };
   const log = join(folder, 'log');
   const output = openSync(log, 'a');
-  const daemon = spawn('dockerd', daemonFlags(folder), { stdio: ['ignore', output, output] });
-  const ended = new Promise((done) => daemon.once('exit', done));
-  process.env.DOCKER_HOST = `unix://${join(folder, 'docker.sock')}`;
-  const stop = async () => {
-    await removeContainers();
-    daemon.kill('SIGTERM');
-    await ended;
-    delete process.env.DOCKER_HOST;
-    // If the engine has run a container on the host network, it leaves that network namespace mounted here.
-    await execute('umount', [join(folder, 'exec/netns/default')]).catch(() => undefined);
-    await rm(folder, { recursive: true, force: true });
-    if (!hadBridge) await execute('ip', ['link', 'delete', 'docker0']).catch(() => undefined);
-    await restoreFirewall(firewall);
-    // Restore the IP forwarding setting, unless a lab from a concurrent test run still needs forwarding.
-    if ((await otherClaims('')).every(({ subnet }) => subnet === 0)) writeFileSync(IP_FORWARD, forward);
-  };
+  // After Ctrl+C, the runner needs the engine to remove the test's labs.
+  const daemon = spawn('dockerd', daemonFlags(folder), {
+    stdio: ['ignore', output, output],
+    detached: HAS_RUNNER,
+  });
+  await once(daemon, 'spawn');
+  const engine: OwnEngine = { ...machine, folder, pid: Number(daemon.pid) };
+  const program = join(import.meta.dirname, 'stop-engine.ts');
+  removeIfKilled({ folder, command: [process.execPath, program, JSON.stringify(engine)], isLast: true });
+
+  process.env.DOCKER_HOST = addressOf(folder);
+  const stop = () => stopOwnEngine(engine);
   try {
     await eventually('the engine answers', () => runs('docker', ['version']), 30_000, 100);
   } catch (error) {
@@ -66,13 +80,30 @@ export async function startEngine(): Promise<() => Promise<void>> {
   return stop;
 }
 
+export async function stopOwnEngine({ folder, pid, hadBridge, forward, firewall }: OwnEngine): Promise<void> {
+  const isRunning = () => commandOf(String(pid)).includes(folder);
+  process.env.DOCKER_HOST = addressOf(folder);
+  await removeContainers();
+  if (isRunning()) process.kill(pid, 'SIGTERM');
+  await eventually('the engine has exited', () => !isRunning(), 300_000, 50);
+  delete process.env.DOCKER_HOST;
+
+  // If the engine has run a container on the host network, it leaves that network namespace mounted here.
+  await execute('umount', [join(folder, 'exec/netns/default')]).catch(() => undefined);
+  await rm(folder, { recursive: true, force: true });
+  if (!hadBridge) await execute('ip', ['link', 'delete', 'docker0']).catch(() => undefined);
+  await restoreFirewall(firewall);
+  // Restore the IP forwarding setting, unless a lab from a concurrent test run still needs forwarding.
+  if ((await otherClaims('')).every(({ subnet }) => subnet === 0)) writeFileSync(IP_FORWARD, forward);
+}
+
 /**
  * Returns the dockerd flags. dockerd manages its own firewall rules, as it does on users' machines. All engines of one test run share their
  * images and build cache, in the folder that `KUBELAB_TEST_IMAGES` names.
  */
 function daemonFlags(folder: string): string[] {
   return [
-    `--host=unix://${join(folder, 'docker.sock')}`,
+    `--host=${addressOf(folder)}`,
     `--data-root=${process.env.KUBELAB_TEST_IMAGES ?? join(folder, 'data')}`,
     `--exec-root=${join(folder, 'exec')}`,
     `--pidfile=${join(folder, 'pid')}`,

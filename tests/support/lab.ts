@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process';
-import { appendFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { removeLabsIfKilled } from './if-killed.ts';
 import { keepForFailure } from './kept-logs.ts';
 import { noteRestart, searchLabLogs } from './logged-errors.ts';
 import { assertNoFalseAlarms } from './why.ts';
@@ -67,10 +68,7 @@ export class TestLab {
   constructor(purpose: string, name = ownName(purpose)) {
     this.name = name;
     this.home = mkdtempSync(join(tmpdir(), 'kubelab-test-'));
-    // The test runner removes the listed labs if this process is killed.
-    const lists = process.env.KUBELAB_TEST_LAB_LISTS;
-    if (lists !== undefined)
-      appendFileSync(join(lists, String(process.pid)), `${JSON.stringify({ home: this.home, name })}\n`);
+    removeLabsIfKilled(this.home);
   }
 
   get folder(): string {
@@ -124,14 +122,17 @@ export class TestLab {
     return JSON.parse(await this.ok(['status', '--json'])) as LabStatusJson;
   }
 
-  /** Removes the lab. Fails afterwards if `kubelab why` had raised an alarm about a healthy application in it. */
+  /**
+   * Removes the lab. Fails afterwards if `kubelab why` had raised an alarm about a healthy application in it. If
+   * `down` fails, so does this method, and the lab's folder is kept.
+   */
   async remove(): Promise<void> {
     if (!existsSync(this.home)) return;
 
     try {
       if (!this.leavesFaults) await assertNoFalseAlarms(this);
     } finally {
-      await this.kubelab(['down']);
+      await this.ok(['down']);
       rmSync(this.home, { recursive: true, force: true });
     }
   }

@@ -10,7 +10,7 @@ mkdir "$0/etc" "$0/work"
 mount -t overlay -o "lowerdir=/etc,upperdir=$0/etc,workdir=$0/work" overlay /etc
 rm -f /etc/resolv.conf
 echo 'nameserver 127.0.0.53' >/etc/resolv.conf
-exec env -u DOCKER_HOST -u DOCKER_CONTEXT -u KUBELAB_TEST_IMAGES -u KUBELAB_TEST_LAB_LISTS DOCKER_CONFIG="$0" "$@" "$0"`;
+exec env -u DOCKER_HOST -u DOCKER_CONTEXT -u KUBELAB_TEST_IMAGES -u KUBELAB_TEST_LEFTOVERS DOCKER_CONFIG="$0" "$@" "$0"`;
 
 /**
  * Runs a program as root with its own network and `/etc`, whose resolv.conf names 127.0.0.53. The program gets a

@@ -3,6 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { MACHINE_PATH } from './clone.ts';
+import { removeLabsIfKilled } from './if-killed.ts';
 import { execute, must, ROOT } from './lab.ts';
 
 const TIMEOUT_MS = 900_000;
@@ -37,6 +38,7 @@ export async function runIn(folder: string, words: readonly string[]): Promise<s
 /** Creates an npm project in `folder` and installs kubelab into it. `source` is the path of an archive, or a git URL. */
 export async function install(folder: string, source: string, ...flags: string[]): Promise<void> {
   await mkdir(folder, { recursive: true });
+  removeLabsIfKilled(join(folder, 'home'));
   await writeFile(join(folder, 'package.json'), '{"private": true, "type": "module"}');
   await runIn(folder, [
     // With the project's empty cache, node-gyp would download the Node.js headers for every installation.

@@ -3,6 +3,7 @@ import { chmod, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { engineSocket } from '../../packages/lab/src/drivers/docker/probe.ts';
+import { removeLabsIfKilled } from './if-killed.ts';
 import { execute, must, type Outcome, ROOT, type RunOptions } from './lab.ts';
 
 /** A user ID that is unlikely to belong to an existing account. */
@@ -19,6 +20,7 @@ export class TestUser {
   readonly checkout = join(this.home, 'my projects', 'kubelab');
 
   async create(): Promise<void> {
+    removeLabsIfKilled(join(this.home, '.kubelab'), this.home);
     mkdirSync(this.checkout, { recursive: true });
     const sources = readdirSync(ROOT).filter(
       (name) => !['.git', '.cache', 'dist', 'lab', 'node_modules'].includes(name),
