@@ -9,7 +9,7 @@
 # Behind a proxy, or without a registry: docs/image.md.
 services:
   init:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     build:
       context: .
@@ -37,9 +37,9 @@ services:
       - .:/project
       - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   etcd-1:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-1-1
     hostname: etcd-1
@@ -85,9 +85,9 @@ services:
       - ./lab/members/etcd-1:/etc/kubelab:ro
       - etcd-1:/var/lib/kubelab
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   etcd-2:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-2-1
     hostname: etcd-2
@@ -133,9 +133,9 @@ services:
       - ./lab/members/etcd-2:/etc/kubelab:ro
       - etcd-2:/var/lib/kubelab
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   etcd-3:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-3-1
     hostname: etcd-3
@@ -181,9 +181,9 @@ services:
       - ./lab/members/etcd-3:/etc/kubelab:ro
       - etcd-3:/var/lib/kubelab
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   apiserver-1:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-1-1
     hostname: apiserver-1
@@ -237,9 +237,9 @@ services:
     volumes:
       - ./lab/members/apiserver-1:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   apiserver-2:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-2-1
     hostname: apiserver-2
@@ -293,9 +293,9 @@ services:
     volumes:
       - ./lab/members/apiserver-2:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   lb-1:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-lb-1-1
     hostname: lb-1
@@ -329,9 +329,9 @@ services:
     volumes:
       - ./lab/members/lb-1:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   images-1:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-images-1-1
     hostname: images-1
@@ -377,9 +377,9 @@ services:
       - ./lab/image-cache:/var/cache/kubelab-images
       - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   node-1:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-1-1
     hostname: node-1
@@ -461,9 +461,9 @@ services:
       - node-1_tmp:/tmp
       - node-1_var:/var
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   node-2:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-2-1
     hostname: node-2
@@ -545,9 +545,9 @@ services:
       - node-2_tmp:/tmp
       - node-2_var:/var
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   node-3:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-3-1
     hostname: node-3
@@ -629,9 +629,9 @@ services:
       - node-3_tmp:/tmp
       - node-3_var:/var
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   node-4:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-4-1
     profiles:
@@ -715,9 +715,9 @@ services:
       - node-4_tmp:/tmp
       - node-4_var:/var
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   node-5:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-5-1
     profiles:
@@ -801,9 +801,9 @@ services:
       - node-5_tmp:/tmp
       - node-5_var:/var
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   controller-manager-1:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-1-1
     hostname: controller-manager-1
@@ -853,9 +853,9 @@ services:
     volumes:
       - ./lab/members/controller-manager-1:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   controller-manager-2:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-2-1
     hostname: controller-manager-2
@@ -905,9 +905,9 @@ services:
     volumes:
       - ./lab/members/controller-manager-2:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   scheduler-1:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-1-1
     hostname: scheduler-1
@@ -939,9 +939,9 @@ services:
     volumes:
       - ./lab/members/scheduler-1:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   scheduler-2:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-2-1
     hostname: scheduler-2
@@ -973,9 +973,9 @@ services:
     volumes:
       - ./lab/members/scheduler-2:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   dashboard-1:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-dashboard-1-1
     hostname: dashboard-1
@@ -1012,9 +1012,9 @@ services:
     volumes:
       - ./lab/members/dashboard-1:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   publisher:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     network_mode: host
     userns_mode: host
@@ -1039,9 +1039,9 @@ services:
     volumes:
       - ./lab/members/images-1:/etc/kubelab:ro
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   kubectl:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     profiles:
       - tools
@@ -1061,9 +1061,9 @@ services:
     security_opt:
       - label=disable
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   kubelab:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     profiles:
       - tools
@@ -1092,9 +1092,9 @@ services:
       - label=disable
     network_mode: host
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
   shell:
-    image: kubelab:0.8.0-aa769e92
+    image: kubelab:0.9.0-aa769e92
     pull_policy: never
     profiles:
       - tools
@@ -1123,7 +1123,7 @@ services:
       - label=disable
     network_mode: host
     labels:
-      kubelab.version: 0.8.0
+      kubelab.version: 0.9.0
 volumes:
   etcd-1: {}
   etcd-2: {}
