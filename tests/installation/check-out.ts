@@ -17,6 +17,7 @@ export const RELEASES: Readonly<Record<string, readonly Format[]>> = {
   '58443899': ['lab', 'backup', 'save', 'recording', 'progress', 'replay', 'containers'],
   '8107e705': ['lab', 'backup', 'save', 'recording', 'progress', 'replay', 'containers'],
   '1d5e4e45': ['lab', 'backup', 'save', 'recording', 'progress', 'replay', 'containers'],
+  f24c7b40: ['lab', 'backup', 'save', 'recording', 'progress', 'replay', 'containers'],
 };
 
 /** The last release whose nodes had no volumes for their own files. */

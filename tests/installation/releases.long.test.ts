@@ -85,10 +85,16 @@ async function assertMigrated(lab: TestLab): Promise<void> {
   }
 }
 
-// These releases were made for Node.js 24, and the first ones do not run on a later version.
+// The releases before 0.8.0 were made for Node.js 24, and the first ones do not run on a later version.
 const programs = mkdtempDisposableSync(join(tmpdir(), 'kubelab-node-'));
 process.once('exit', () => programs.remove());
-const releasedNode = join(await installNodeAndNpm(programs.path, '24.21.0', '11'), 'node');
+const node24 = join(await installNodeAndNpm(programs.path, '24.21.0', '11'), 'node');
+
+async function nodeFor(checkout: string): Promise<string> {
+  const text = await readFile(join(checkout, 'package.json'), 'utf8');
+  const { engines } = JSON.parse(text) as { engines?: { node: string } };
+  return Number(engines?.node.match(/\d+/)?.[0]) > 24 ? process.execPath : node24;
+}
 
 for (const [commit, formats] of Object.entries(RELEASES)) {
   const skip = withoutKubectl || (await commitMissing(commit));
@@ -101,6 +107,7 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
       KUBELAB_SOURCES: '1',
       NODE_COMPILE_CACHE: join(lab.home, '.compiled'),
     };
+    let releasedNode = '';
     const node = (...words: string[]) => execute(releasedNode, words, { env, ...SLOW });
     const fileOf = (name: string) => join(lab.home, name);
     const formatTest = (format: Format, title: string, body: (t: TestContext) => Promise<void>) => {
@@ -189,6 +196,7 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
     before(async () => {
       const folder = fileOf('.release');
       const checkout = await checkOut(commit, folder);
+      releasedNode = await nodeFor(checkout);
       const main = join(checkout, MAIN);
       const released = async (...words: string[]) =>
         void must(words.join(' '), await node(main, ...words, '--name', lab.name));
