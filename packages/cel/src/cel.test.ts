@@ -76,6 +76,7 @@ const TRUE = [
   // Time
   'duration("1h30m") == duration("90m") && duration("90m").getHours() == 1', 'timestamp("2024-02-01T12:00:00Z").getMonth() == 1',
   'timestamp("2024-01-01T00:00:00Z") + duration("24h") == timestamp("2024-01-02T00:00:00Z")',
+  'timestamp("1970-01-01T12:00:00Z").getSeconds("Africa/Monrovia") == 30',
   'timestamp("2024-07-01T12:00:00Z").getHours("Europe/Berlin") == 14', 'string(duration("1.5s")) == "1.5s"',
   // Kubernetes' libraries
   'quantity("1.5Gi").isGreaterThan(quantity("1G")) && quantity("50k").add(20) == quantity("50020")', 'quantity("2").asInteger() == 2',

@@ -1,4 +1,5 @@
 import { parseDurationNanos } from '@kubelab/component-base/duration';
+import { zoneOffsets } from '@kubelab/component-base/time-zone';
 import { EvaluationError } from './errors.ts';
 import { Duration, Timestamp } from './values.ts';
 
@@ -50,21 +51,16 @@ export function formatTimestamp({ nanos }: Timestamp): string {
 
 /** Returns a Date whose UTC fields show the local time in a zone. The zone is a name (`Europe/Berlin`) or an offset (`+02:00`). */
 export function dateIn({ nanos }: Timestamp, zone = 'UTC'): Date {
-  return new Date(Number(nanos / 1_000_000n) + zoneOffset(nanos, zone));
+  const timeMs = Number(nanos / 1_000_000n);
+  return new Date(timeMs + offsetMs(timeMs, zone));
 }
 
-function zoneOffset(nanos: bigint, zone: string): number {
-  if (zone === 'UTC' || zone === '') return 0;
+function offsetMs(timeMs: number, zone: string): number {
   const fixed = /^([+-]?)(\d\d):(\d\d)$/.exec(zone);
   if (fixed !== null)
     return (fixed[1] === '-' ? -1 : 1) * (Number(fixed[2]) * 60 + Number(fixed[3])) * 60_000;
   try {
-    const now = new Date(Number(nanos / 1_000_000n));
-    const name = new Intl.DateTimeFormat('en', { timeZone: zone, timeZoneName: 'longOffset' })
-      .formatToParts(now)
-      .find(({ type }) => type === 'timeZoneName')?.value;
-    const offset = (name ?? 'GMT').slice(3);
-    return offset === '' ? 0 : zoneOffset(nanos, offset);
+    return zoneOffsets(zone)(timeMs);
   } catch {
     throw new EvaluationError(`unknown time zone ${zone}`);
   }

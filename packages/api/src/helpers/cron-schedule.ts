@@ -3,6 +3,7 @@
  * such as `@daily`, or is `@every <duration>`. Both validation and the CronJob controller use this module.
  */
 import { parseDuration } from '@kubelab/component-base/duration';
+import { zoneOffsets } from '@kubelab/component-base/time-zone';
 
 export interface CronSchedule {
   /** Returns the first scheduled time after `ms`, or undefined if there is none within five years. */
@@ -60,7 +61,7 @@ export function parseCron(schedule: string, timeZone = 'Etc/UTC'): CronSchedule 
   const [minutes, hours, days, months, weekdays] = FIELDS.map((field, index) =>
     parseField(texts[index] ?? '', field),
   ) as [Values, Values, Values, Values, Values];
-  return fieldSchedule({ minutes, hours, days, months, weekdays }, zoneOffsets(timeZone));
+  return fieldSchedule({ minutes, hours, days, months, weekdays }, cachedOffsets(timeZone));
 }
 
 /** The values that a field allows, and whether it contains `*` or `?`. */
@@ -166,23 +167,13 @@ function fieldSchedule(fields: Fields, offsetMs: (ms: number) => number): CronSc
   };
 }
 
-/** Returns a function that gives the time zone's UTC offset at a given time, in milliseconds. */
-function zoneOffsets(timeZone: string): (ms: number) => number {
-  if (timeZone === 'Etc/UTC' || timeZone === 'UTC' || timeZone === '') return () => 0;
-  const format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
-  let known = { hour: Number.NaN, ms: 0 };
+/** Caches a time zone's offset per quarter of an hour, because offsets only change on those boundaries. */
+function cachedOffsets(timeZone: string): (ms: number) => number {
+  const offsetMs = zoneOffsets(timeZone);
+  let known = { quarter: Number.NaN, ms: 0 };
   return (ms) => {
-    // Cache the offset per quarter of an hour, because offsets only change on those boundaries.
-    const hour = Math.floor(ms / (HOUR_MS / 4));
-    if (hour !== known.hour) known = { hour, ms: readOffset(format, ms) };
+    const quarter = Math.floor(ms / (HOUR_MS / 4));
+    if (quarter !== known.quarter) known = { quarter, ms: offsetMs(ms) };
     return known.ms;
   };
-}
-
-function readOffset(format: Intl.DateTimeFormat, ms: number): number {
-  const text = format.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';
-  const [, sign, hours = '0', minutes = '0', seconds = '0'] =
-    /GMT([+-])(\d+)(?::(\d+))?(?::(\d+))?/.exec(text) ?? [];
-  const size = (Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds)) * SECOND_MS;
-  return sign === '-' ? -size : size;
 }

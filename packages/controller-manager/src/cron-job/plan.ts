@@ -8,6 +8,7 @@ import {
 } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
 import { compareText } from '@kubelab/component-base/text';
+import { zoneOffsets } from '@kubelab/component-base/time-zone';
 import { endCondition } from '../job/plan.ts';
 import { copyOf, type Cached, timeMs } from '../shared/objects.ts';
 
@@ -155,12 +156,11 @@ export function jobFor(cron: CachedCronJob, scheduledMs: number): NewObject<Job>
 
 /** Formats a time as RFC 3339, with the UTC offset of `timeZone`. */
 function zonedTime(ms: number, timeZone = 'UTC'): string {
-  const zone = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
-  const name = zone.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';
-  const [, sign = '', hours = '0', minutes = '0'] = /([+-])(\d+):(\d+)/.exec(name) ?? [];
-  const offsetMs = Number(`${sign}1`) * (Number(hours) * 60 + Number(minutes)) * 60_000;
+  // RFC 3339 has no seconds in an offset.
+  const offsetMs = Math.trunc(zoneOffsets(timeZone)(ms) / 60_000) * 60_000;
   if (offsetMs === 0) return rfc3339(ms);
-  return rfc3339(ms + offsetMs).replace('Z', `${sign}${hours}:${minutes}`);
+  const hoursAndMinutes = rfc3339(Math.abs(offsetMs)).slice(11, 16);
+  return rfc3339(ms + offsetMs).replace('Z', `${offsetMs < 0 ? '-' : '+'}${hoursAndMinutes}`);
 }
 
 function beyond(jobs: readonly CachedJob[], end: string, limit: number): CachedJob[] {
