@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { constants } from 'node:os';
 import { PassThrough, type Readable } from 'node:stream';
+import { convertProcessSignalToExitCode } from 'node:util';
 import { harmless } from '@kubelab/component-base/errors';
 
 /** How many elements of a command line an error message shows. */
@@ -118,7 +118,7 @@ export async function ensureAll(commands: readonly (readonly string[])[]): Promi
 export async function runHere([command = '', ...args]: readonly string[]): Promise<number> {
   const child = spawn(command, args, { stdio: 'inherit' });
   await once(child, 'exit');
-  return child.signalCode === null ? (child.exitCode ?? 1) : 128 + constants.signals[child.signalCode];
+  return child.signalCode === null ? (child.exitCode ?? 1) : convertProcessSignalToExitCode(child.signalCode);
 }
 
 /** Runs a program and returns its stdout and stderr as one stream. Destroying the stream kills the program. */

@@ -2,11 +2,10 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
-import { constants } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import { stripVTControlCharacters } from 'node:util';
+import { convertProcessSignalToExitCode, stripVTControlCharacters } from 'node:util';
 import { harmless, must } from '@kubelab/component-base';
 import { type OpenLab, requireMember, type TerminalOptions } from '@kubelab/lab';
 import { adminKubeconfig } from '@kubelab/lab/folder';
@@ -196,7 +195,7 @@ export async function ended(child: ChildProcessWithoutNullStreams): Promise<numb
   const closed = new Promise((resolve) => child.once('close', resolve));
   const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals];
   await Promise.race([closed, delay(LAST_OUTPUT_MS)]);
-  return code ?? 128 + constants.signals[signal];
+  return code ?? convertProcessSignalToExitCode(signal);
 }
 
 /** Removes escape sequences and control characters from a script's output, so that a terminal or the dashboard can show it safely. */

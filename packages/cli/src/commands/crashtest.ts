@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { access, constants, mkdir, open } from 'node:fs/promises';
-import { constants as system } from 'node:os';
 import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { convertProcessSignalToExitCode } from 'node:util';
 import { errorMessage, type Flags, UsageError } from '@kubelab/component-base';
 import { shellQuote } from '@kubelab/component-base/shell-quote';
 import { decodeText, readText } from '@kubelab/component-base/text';
@@ -178,7 +178,7 @@ export const crashtest = defineCommand({
       // Throw a UsageError, because exit code 1 is reserved for findings.
       if (signal === undefined) throw new UsageError(stopped, hint ?? (lacksFile ? REPLAY_HINT : undefined));
       process.stderr.write('Interrupted. The operator and the lab were removed.\n');
-      return 128 + system.signals[signal];
+      return convertProcessSignalToExitCode(signal);
     }
   },
 });

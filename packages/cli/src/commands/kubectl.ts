@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
-import { constants } from 'node:os';
 import { isatty } from 'node:tty';
+import { convertProcessSignalToExitCode } from 'node:util';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { type OpenLab, openLab } from '@kubelab/lab';
 import { findProgram } from '@kubelab/lab/processes';
@@ -98,7 +98,7 @@ function runInstead(path: string, args: readonly string[], env: NodeJS.ProcessEn
     const child = spawn(path, args, { stdio: 'inherit', env: { ...process.env, ...env } });
     child.once('error', (error) => reject(new Error(`cannot start ${path}: ${error.message}`)));
     child.once('exit', (code, signal) =>
-      resolve(signal === null ? (code ?? 1) : 128 + constants.signals[signal]),
+      resolve(signal === null ? (code ?? 1) : convertProcessSignalToExitCode(signal)),
     );
   });
 }
