@@ -1,5 +1,6 @@
 import { mkdir, open, realpath, stat } from 'node:fs/promises';
-import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
+import { isAtOrBelow } from '@kubelab/api/node-data';
 import { expecting, hasCode } from '@kubelab/component-base/errors';
 import { VolumeError } from './volume-error.ts';
 
@@ -64,10 +65,9 @@ export function hostPathGuard(ownPaths: readonly string[], isRuntimePrivate = fa
   };
 }
 
-/** Whether `inner` equals `outer` or is below it. */
+/** Whether `inner` equals `outer` or is below it, after both are normalized. */
 export function contains(outer: string, inner: string): boolean {
-  const path = relative(outer, inner);
-  return path === '' || !(path === '..' || path.startsWith('../') || isAbsolute(path));
+  return isAtOrBelow(resolve(inner), resolve(outer));
 }
 
 /** Resolves symlinks in the part of the path that exists, and appends the rest unchanged. */

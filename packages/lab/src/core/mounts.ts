@@ -1,5 +1,6 @@
 /** Describes mounts of host files, and resolves paths inside them. Pure. */
 import { posix } from 'node:path';
+import { isAtOrBelow } from '@kubelab/api/node-data';
 
 /** A host folder that is mounted into the node. Pods can access it through a `hostPath` volume. */
 export interface NodeMount {
@@ -21,8 +22,9 @@ export function mountAt(mounts: readonly NodeMount[], path: string): NodeMount |
   return { ...mount, hostPath: posix.join(mount.hostPath, rest), containerPath };
 }
 
+/** Like `isAtOrBelow`, for paths that may not be normalized. A relative path starts at the root. */
 export function isWithin(path: string, folder: string): boolean {
-  return !/^\.\.(\/|$)/.test(posix.relative(posix.resolve('/', folder), posix.resolve('/', path)));
+  return isAtOrBelow(posix.resolve('/', path), posix.resolve('/', folder));
 }
 
 /** Returns the mount's absolute path on the host. */

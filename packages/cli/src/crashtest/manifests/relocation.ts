@@ -5,9 +5,10 @@
 import { isUtf8 } from 'node:buffer';
 import { accessSync, constants, existsSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isAtOrBelow } from '@kubelab/api/node-data';
 import { attempt } from '@kubelab/component-base';
 import { removeTreeSync } from '@kubelab/component-base/remove-tree';
-import { isWithin, type Mount } from './root-folder.ts';
+import type { Mount } from './root-folder.ts';
 
 const TMP = '/tmp';
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -59,13 +60,13 @@ export class Relocation {
 
   /** Rewrites the paths in a text from the manifests that lead into a volume or into /tmp. */
   text(text: string): string {
-    return this.#rewrite(text, (path) => [TMP, ...this.#targets].some((target) => isWithin(path, target)));
+    return this.#rewrite(text, (path) => [TMP, ...this.#targets].some((target) => isAtOrBelow(path, target)));
   }
 
   /** Rewrites the operator's command line. In the `local` words, which the user typed, paths that exist only on this machine are kept. */
   commandLine([program = '', ...words]: readonly string[], local: readonly string[]): string[] {
     const isInVolume = (path: string) =>
-      this.#targets.some((target) => target !== TMP && isWithin(path, target)) &&
+      this.#targets.some((target) => target !== TMP && isAtOrBelow(path, target)) &&
       (existsSync(join(this.#root, path)) || !existsSync(path));
     const rewritten = words.map((word) =>
       local.includes(word) ? this.#rewrite(word, isInVolume) : this.text(word),
@@ -100,7 +101,7 @@ export class Relocation {
     const problem = `volumes cannot be mounted without user namespaces (${why})`;
     const unnamed = this.#mounts.filter(({ target }) => !this.#named.has(target) && target !== TMP);
     const exposed = unnamed.find(
-      ({ target, isReadOnly }) => !isReadOnly && !isWithin(target, TMP) && isWritable(target),
+      ({ target, isReadOnly }) => !isReadOnly && !isAtOrBelow(target, TMP) && isWritable(target),
     );
     if (exposed !== undefined)
       throw new Error(
@@ -113,7 +114,7 @@ export class Relocation {
     );
     for (const { target } of unnamed.filter((mount) => mount.target !== SERVICE_ACCOUNT))
       this.#warn(
-        `the operator ${isWithin(target, TMP) ? `finds ${target} only through $TMPDIR` : `cannot find ${target}`}, ` +
+        `the operator ${isAtOrBelow(target, TMP) ? `finds ${target} only through $TMPDIR` : `cannot find ${target}`}, ` +
           'because no argument, variable or configuration file names it. If the path is hard-coded, pass it in one of these ' +
           'or turn off the feature that needs it.',
       );
@@ -123,11 +124,11 @@ export class Relocation {
   #rewrite(text: string, isMoved: (path: string) => boolean): string {
     return text.replace(COMMENT_OR_PATH, (found) => {
       const path = found.replace(/\/+$/, '');
-      const isAbove = this.#targets.some((target) => isWithin(target, path));
+      const isAbove = this.#targets.some((target) => isAtOrBelow(target, path));
       if (!path.startsWith('/') || !(isMoved(path) || (isAbove && !existsSync(path)))) return found;
-      const innermost = this.#targets.findLast((target) => isWithin(path, target));
+      const innermost = this.#targets.findLast((target) => isAtOrBelow(path, target));
       for (const target of this.#targets)
-        if (target === innermost || isWithin(target, path)) this.#named.add(target);
+        if (target === innermost || isAtOrBelow(target, path)) this.#named.add(target);
       return this.#root + found;
     });
   }

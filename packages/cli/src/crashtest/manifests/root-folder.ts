@@ -17,6 +17,7 @@ import {
 } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { isAtOrBelow } from '@kubelab/api/node-data';
 import { attempt } from '@kubelab/component-base';
 import type { Launch } from '@kubelab/crashtest';
 
@@ -31,8 +32,6 @@ const PRIVATE = ['/tmp', '/run', '/var/run'];
 const READ_ONLY = ['/etc', '/run'];
 /** Linux's flag for opening a path without permission to read it. Node.js has no constant for it. */
 const O_PATH = 0o10000000;
-
-export const isWithin = (path: string, folder: string) => path === folder || path.startsWith(`${folder}/`);
 
 /** Resolves symlinks, such as /var/run. If the path does not exist, its longest existing prefix is resolved. */
 function canonical(path: string): string {
@@ -50,7 +49,7 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
   const ofHost = (path: string): Mount => ({
     source: path,
     target: path,
-    isReadOnly: READ_ONLY.some((one) => isWithin(path, one)),
+    isReadOnly: READ_ONLY.some((one) => isAtOrBelow(path, one)),
   });
   // A path that cannot be examined is not reused as a mount point.
   const isFolder = (path: string) => attempt(() => statSync(path).isDirectory());
@@ -66,14 +65,14 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
       const path = join(folder, entry.name);
       if (own.includes(path)) continue;
       if (entry.isSymbolicLink()) symlinkSync(readlinkSync(path), join(root, path));
-      else if (own.some((one) => isWithin(one, path) && !hasMountPoint(one))) mirror(path);
+      else if (own.some((one) => isAtOrBelow(one, path) && !hasMountPoint(one))) mirror(path);
       else if (existsSync(path)) hostPaths.push(path);
     }
   };
   mirror('/');
   for (const path of PRIVATE.map(canonical)) mkdirSync(join(root, path), { recursive: true });
   for (const path of needed.filter(existsSync).map(canonical))
-    if (own.some((one) => isWithin(path, one)) && !own.some((one) => isWithin(one, path)))
+    if (own.some((one) => isAtOrBelow(path, one)) && !own.some((one) => isAtOrBelow(one, path)))
       hostPaths.push(path);
   for (const path of hostPaths) mounts.set(path, ofHost(path));
 
@@ -83,7 +82,7 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
   const mountInfo = readFileSync('/proc/self/mountinfo', 'utf8').split('\n');
   const lines = sorted.map(([target, { source, isReadOnly }]) => {
     const [outer = '/', { source: folder } = { source: root }] =
-      sorted.findLast(([other]) => other !== target && isWithin(target, other)) ?? [];
+      sorted.findLast(([other]) => other !== target && isAtOrBelow(target, other)) ?? [];
     const point = join(folder, relative(outer, target));
     if (!existsSync(point)) mkdirSync(isFolder(source) ? point : dirname(point), { recursive: true });
     if (!existsSync(point)) writeFileSync(point, '');
