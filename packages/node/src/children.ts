@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { MANIFESTS } from '@kubelab/api/node-data';
 import { addressAt, ofFamily, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { DAEMON_CONFIG } from '@kubelab/lab/folder';
 import { DOCKER_DIR, type FlagValues, flagList, KUBELET_DIR } from '@kubelab/lab/plan';
@@ -12,9 +13,6 @@ export interface ChildCommand {
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>> | undefined;
 }
-
-/** The static pod manifest folder, at the same path as in kubeadm. */
-export const MANIFESTS = '/etc/kubernetes/manifests';
 
 /** Returns the path of the file where the kubelet writes the pod CIDR. The process that starts the container engine reads it from there. */
 export function podCidrFile(flags: NodeFlags): string {

@@ -10,6 +10,7 @@
  *   SCHED-4  only pods whose schedulerName is one of ours are touched
  */
 import { isTerminating, Pod, PodGroup } from '@kubelab/api';
+import type { PlacementTable } from '@kubelab/api/placement';
 import type { Cause } from '@kubelab/api/trace';
 import {
   type ControllerDeps,
@@ -55,7 +56,7 @@ import {
   totalsOf,
 } from './core/select-node.ts';
 import { type Comparison, DecisionLog, placed } from './decisions/decision-log.ts';
-import { explainDecision, type PlacementTable } from './decisions/explain.ts';
+import { explainDecision } from './decisions/explain.ts';
 import { obstacleOf, whyUntried } from './decisions/obstacles.ts';
 import { hasRoom } from './filters/node-resources-fit.ts';
 import { PARTS } from './optional/parts.ts';

@@ -12,7 +12,6 @@ import { Fields } from './fields.ts';
 import { kubeletArgProblem } from './kubelet-args.ts';
 
 export const PORT_MAX = 65_535;
-export const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 export const TAINT = /^[\w./-]+(=[\w.-]*)?:(NoSchedule|PreferNoSchedule|NoExecute)$/;
 export const NAME_HINT =
   'use a lowercase host name of up to 63 characters that is not the name of a part of the lab, such as etcd-1 or control-plane';

@@ -3,12 +3,13 @@
  * starting with the endpoints that run in that zone. Pure; upstream: `topologycache`.
  */
 import { amountOf, isNodeReady, type Node } from '@kubelab/api';
+import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';
 import type { Cached } from '../shared/objects.ts';
 
 /** The fraction by which the traffic to a zone's endpoints may exceed their fair share. */
 const OVERLOAD_MAX = 0.2;
 const ZONE = 'topology.kubernetes.io/zone';
-const CONTROL_PLANE = ['node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master'];
+const CONTROL_PLANE = [CONTROL_PLANE_ROLE, 'node-role.kubernetes.io/master'];
 const ANNOTATIONS = ['service.kubernetes.io/topology-aware-hints', 'service.kubernetes.io/topology-mode'];
 
 /** Upstream's messages for why there are no hints. */

@@ -1,25 +1,12 @@
+/**
+ * Asks the scheduler why a pod is on its node, for the dashboard and `kubelab why`. The client adds a request
+ * entry to a ConfigMap that the scheduler watches. The scheduler adds its answer as another entry, which the
+ * client reads and removes.
+ */
+import type { PlacementRow, PlacementTable } from '@kubelab/api/placement';
 import { table } from './plain-text.ts';
 
-/**
- * Asks the scheduler why a pod is on its node, for the dashboard and `kubelab why`. The client adds a request entry to a ConfigMap that the
- * scheduler watches. The scheduler adds its answer as another entry, which the client reads and removes.
- */
-export interface PlacementTable {
-  readonly pod: string;
-  readonly time: string;
-  readonly node?: string | undefined;
-  /** True if the scheduler has not tried to schedule the pod. */
-  readonly isUntried?: boolean;
-  readonly nodes: readonly PlacementRow[];
-  readonly advice: readonly string[];
-}
-
-export interface PlacementRow {
-  readonly name: string;
-  readonly refusedBy: readonly { readonly rule: string; readonly reasons: readonly string[] }[];
-  readonly scores?: Readonly<Record<string, number>> | undefined;
-  readonly total?: number | undefined;
-}
+export { type PlacementRow, type PlacementTable, QUESTIONS } from '@kubelab/api/placement';
 
 /** The API client operations that a placement query needs. `read` returns undefined if the ConfigMap does not exist. */
 export interface QuestionBoard {
@@ -29,8 +16,6 @@ export interface QuestionBoard {
   create(data: Readonly<Record<string, string>>): Promise<void>;
   sleep(ms: number): Promise<void>;
 }
-
-export const QUESTIONS_PATH = { namespace: 'kube-system', name: 'kube-scheduler' } as const;
 
 const POLL_MS = 60;
 const POLLS_MAX = 80;

@@ -2,6 +2,7 @@
  * Runs the control plane as static pods on control-plane nodes, as kubeadm does: builds the manifests and assigns each member to a node.
  * Each member keeps its address from the plan, which is added to its node as an extra address. Pure.
  */
+import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';
 import { quantityValue } from '@kubelab/api/quantity';
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { formatNetwork, networkSize, parseNetwork, splitList } from '@kubelab/component-base/ip';
@@ -17,8 +18,6 @@ import {
 } from './plan.ts';
 import type { NodeSettings } from './settings.ts';
 import { PROGRAM_NAMES } from './upstream.ts';
-
-export const CONTROL_PLANE_ROLE = 'node-role.kubernetes.io/control-plane';
 
 const COMPONENTS: Readonly<Partial<Record<MemberKind, string>>> = PROGRAM_NAMES;
 

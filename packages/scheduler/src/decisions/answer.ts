@@ -1,17 +1,17 @@
 import { ConfigMap, isStatus } from '@kubelab/api';
+import { type PlacementTable, QUESTIONS } from '@kubelab/api/placement';
 import type { ControllerDeps } from '@kubelab/client';
 import { contain, errorMessage } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
-import type { PlacementTable } from './explain.ts';
 
 /**
- * The ConfigMap through which clients ask the scheduler about a pod. A client adds the entry `ask-<id>: default/web-1`. The scheduler
+ * Clients ask the scheduler about a pod through the ConfigMap `QUESTIONS`. A client adds the entry `ask-<id>: default/web-1`. The scheduler
  * replaces it with `answer-<id>`, which the client then removes.
  *
  * With this design, only users who may write to the ConfigMap can ask. The scheduler needs no open port, and the only idle cost is one
  * watch. Upstream's bootstrap role for the scheduler already allows access to this ConfigMap.
  */
-export const QUESTIONS = { namespace: 'kube-system', name: 'kube-scheduler' } as const;
+
 const ASK = 'ask-';
 const ANSWER = 'answer-';
 /** The maximum number of answers to retain if clients do not remove them. */

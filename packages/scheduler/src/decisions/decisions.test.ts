@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import type { PlacementTable } from '@kubelab/api/placement';
 import type { NodeInfo } from '../core/node-info.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 import { answered } from './answer.ts';
 import { DecisionLog, DECISIONS_MAX, placed } from './decision-log.ts';
-import type { PlacementTable } from './explain.ts';
 
 const info = (key: string) => ({ key }) as unknown as PodInfo;
 

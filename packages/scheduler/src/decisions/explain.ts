@@ -1,31 +1,9 @@
+import type { PlacementRow, PlacementTable } from '@kubelab/api/placement';
 import type { ClusterView, Profile } from '../core/framework.ts';
 import type { NodeInfo } from '../core/node-info.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 import { prepareFilters } from '../core/select-node.ts';
 import { type Decision, NODES_MAX } from './decision-log.ts';
-
-/** The table of nodes and rules that the dashboard and `kubelab why` show. */
-export interface PlacementTable {
-  readonly pod: string;
-  /** The time of the decision or, for a waiting pod, of the last attempt. */
-  readonly time: string;
-  /** Undefined while the pod waits. */
-  readonly node?: string | undefined;
-  /** True if the scheduler has not tried to schedule the pod. `time` is then the pod's creation time. */
-  readonly isUntried?: boolean;
-  readonly nodes: readonly NodeRow[];
-  /** For a waiting pod: what would have to change, in one sentence for each node. */
-  readonly advice: readonly string[];
-}
-
-export interface NodeRow {
-  readonly name: string;
-  /** The rules that reject the pod, each with its reasons; empty if the pod would fit. */
-  readonly refusedBy: readonly { readonly rule: string; readonly reasons: readonly string[] }[];
-  /** This node's weighted score from each score plugin, keyed by plugin name. */
-  readonly scores?: Readonly<Record<string, number>> | undefined;
-  readonly total?: number | undefined;
-}
 
 export function explainDecision(decision: Decision, profile: Profile, cluster: ClusterView): PlacementTable {
   const { info, timeMs, node, obstacle, refused = [], compared = [], rules = [] } = decision;
@@ -41,13 +19,13 @@ export function explainDecision(decision: Decision, profile: Profile, cluster: C
     const fits = nodes[0]?.refusedBy.length === 0;
     return { ...head, nodes, advice: [obstacle, ...(fits ? [] : adviceFor(nodes))] };
   }
-  const scored = compared.map((name, index): NodeRow => {
+  const scored = compared.map((name, index): PlacementRow => {
     const scores = Object.fromEntries(rules.map((rule) => [rule.plugin, rule.scores[index] ?? 0]));
     const total = Object.values(scores).reduce((sum, score) => sum + score, 0);
     return { name, refusedBy: [], scores, total };
   });
   const rejectedNodes = refused.map(
-    ([name, { plugin, reasons }]): NodeRow => ({ name, refusedBy: [{ rule: plugin, reasons }] }),
+    ([name, { plugin, reasons }]): PlacementRow => ({ name, refusedBy: [{ rule: plugin, reasons }] }),
   );
   const sorted = scored.sort((a, b) => (b.total ?? 0) - (a.total ?? 0));
   return { ...head, node, nodes: [...sorted, ...rejectedNodes], advice: [] };
@@ -58,8 +36,8 @@ function runAllFilters(
   info: PodInfo,
   everywhere: ReturnType<typeof prepareFilters>,
   cluster: ClusterView,
-): NodeRow[] {
-  const rows = cluster.nodes.slice(0, NODES_MAX).map((node): NodeRow => {
+): PlacementRow[] {
+  const rows = cluster.nodes.slice(0, NODES_MAX).map((node): PlacementRow => {
     const verdicts = Array.isArray(everywhere)
       ? everywhere.flatMap(({ plugin, check }) => {
           const rejection = check(node);
@@ -99,7 +77,7 @@ function amountText(name: string, amount: number): string {
 const ADVICE_MAX = 5;
 
 /** Describes what would have to change for the pod to fit on a node. It considers only the nodes that failed the fewest filters. */
-function adviceFor(nodes: readonly NodeRow[]): string[] {
+function adviceFor(nodes: readonly PlacementRow[]): string[] {
   const least = nodes[0]?.refusedBy.length;
   if (least === undefined) return ['There is no node at all.'];
   if (least === 0) return [`It fits on ${nodes[0]?.name} now, and will be tried again.`];

@@ -1,5 +1,6 @@
 /** Warnings about deprecated node labels. A selector that uses one may match no node. */
 import type { NodeSelectorTerm } from '../../generated/types.ts';
+import { CONTROL_PLANE_ROLE } from '../../node-roles.ts';
 
 const OLD_LABELS = new Map(
   Object.entries({
@@ -14,7 +15,7 @@ const OLD_LABELS = new Map(
     'app.kubernetes.io/created-by': 'deprecated since v1.9',
     'scheduler.alpha.kubernetes.io/preferAvoidPods':
       'deprecated since v1.22; use Taints and Tolerations instead',
-    'node-role.kubernetes.io/master': 'use "node-role.kubernetes.io/control-plane" instead',
+    'node-role.kubernetes.io/master': `use "${CONTROL_PLANE_ROLE}" instead`,
   }),
 );
 

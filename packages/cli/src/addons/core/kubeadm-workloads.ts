@@ -1,6 +1,7 @@
 /** kubeadm's workloads in `kube-system`. Their containers run kubelab's programs with upstream's command lines. Pure. */
 import type { DaemonSet, Deployment, NewObject, PodSpec } from '@kubelab/api';
 import { DNS_PORTS } from '@kubelab/api/cluster-dns';
+import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';
 import { ADDON_PROGRAMS, addonImage } from '@kubelab/lab/plan';
 
 export const NAMESPACE = 'kube-system';
@@ -8,7 +9,6 @@ export const DNS_LABELS = { 'k8s-app': 'kube-dns' };
 export const PROXY_LABELS = { 'k8s-app': 'kube-proxy' };
 /** API servers put this label on the default objects that every cluster has. Exports skip these objects. */
 export const BOOTSTRAPPED = { 'kubernetes.io/bootstrapping': 'true' };
-export const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 export const PROXY_FOLDER = '/var/lib/kube-proxy';
 
 type Labels = Readonly<Record<string, string>>;
@@ -105,7 +105,7 @@ export function kubeProxy(extraArgs: readonly string[]): NewObject<DaemonSet> {
 export function corednsDeployment(spec: PodSpec, annotations?: Labels): NewObject<Deployment> {
   const tolerations = [
     { key: 'CriticalAddonsOnly', operator: 'Exists' },
-    { key: CONTROL_PLANE, effect: 'NoSchedule' },
+    { key: CONTROL_PLANE_ROLE, effect: 'NoSchedule' },
   ];
   const placed = { ...spec, dnsPolicy: 'Default', priorityClassName: 'system-cluster-critical', tolerations };
   return {

@@ -13,8 +13,9 @@ import {
   ValidatingWebhookConfiguration,
 } from '@kubelab/api';
 import { BUILT_IN_ADDRESS } from '@kubelab/api/addons';
+import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';
 import { type AddonName, balancerOf, describeLab, type LabPlan } from '@kubelab/lab/plan';
-import { BOOTSTRAPPED, CONTROL_PLANE, NAMESPACE } from './kubeadm-workloads.ts';
+import { BOOTSTRAPPED, NAMESPACE } from './kubeadm-workloads.ts';
 import { type AddonObject, typed } from './objects.ts';
 import { builtIn, ON_CONTROL_PLANE, podSpec } from './workloads.ts';
 
@@ -94,7 +95,7 @@ function deployment(workload: Workload, { serviceAccountName: _, ...spec }: PodS
   const annotations = builtIn(spec.containers[0]?.name ?? '');
   const placement = {
     affinity: ON_CONTROL_PLANE,
-    tolerations: [{ key: CONTROL_PLANE, effect: 'NoSchedule' }],
+    tolerations: [{ key: CONTROL_PLANE_ROLE, effect: 'NoSchedule' }],
     // A pod on a stopped node must not block the deletion of its namespace.
     terminationGracePeriodSeconds: 0,
   };

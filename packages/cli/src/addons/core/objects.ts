@@ -12,6 +12,7 @@ import {
   StorageClass,
 } from '@kubelab/api';
 import { DNS_PORTS, DNS_SCRAPE_ANNOTATIONS, defaultCorefile } from '@kubelab/api/cluster-dns';
+import { MANIFESTS } from '@kubelab/api/node-data';
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
 import {
@@ -231,7 +232,7 @@ cgroupDriver: cgroupfs
 clusterDNS:
 - ${splitList(dnsIp)[0]}
 clusterDomain: ${clusterDomain}
-staticPodPath: /etc/kubernetes/manifests
+staticPodPath: ${MANIFESTS}
 `;
 }
 

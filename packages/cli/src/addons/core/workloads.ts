@@ -11,8 +11,9 @@ import {
   type PodSpec,
   type Probe,
 } from '@kubelab/api';
+import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';
 import { KUBEADM_REQUESTS } from '@kubelab/lab/plan';
-import { corednsDeployment, daemonSet, PROXY_LABELS, CONTROL_PLANE } from './kubeadm-workloads.ts';
+import { corednsDeployment, daemonSet, PROXY_LABELS } from './kubeadm-workloads.ts';
 
 /**
  * In kind, CoreDNS runs on a control-plane node because it starts before the workers join, so tests written for kind expect DNS to survive
@@ -21,7 +22,7 @@ import { corednsDeployment, daemonSet, PROXY_LABELS, CONTROL_PLANE } from './kub
 export const ON_CONTROL_PLANE: PodSpec['affinity'] = {
   nodeAffinity: {
     preferredDuringSchedulingIgnoredDuringExecution: [
-      { weight: 100, preference: { matchExpressions: [{ key: CONTROL_PLANE, operator: 'Exists' }] } },
+      { weight: 100, preference: { matchExpressions: [{ key: CONTROL_PLANE_ROLE, operator: 'Exists' }] } },
     ],
   },
 };

@@ -1,4 +1,5 @@
 /** Turns kind's configuration, flags and environment into the configuration of a lab. Pure. */
+import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';
 import { quantityValue } from '@kubelab/api/quantity';
 import {
   DRIVER_NAMES,
@@ -12,7 +13,6 @@ import {
   SETTINGS,
 } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
-import { CONTROL_PLANE } from '../../core/node-settings.ts';
 import { collectNotices, type Tell } from '../../core/notices.ts';
 import { ONLY_KIND_SKIPS } from './config.ts';
 import { ACCOUNT_KEY } from './kubeadm/cluster.ts';
@@ -49,7 +49,7 @@ export function clusterConfig(
   const cluster = clusterNameOf(flags.name, env, file.name);
   requireClusterName(cluster);
   const nodes = file.nodes ?? [];
-  const roles = nodes.map(({ labels = {} }) => (CONTROL_PLANE in labels ? 'control-plane' : 'worker'));
+  const roles = nodes.map(({ labels = {} }) => (CONTROL_PLANE_ROLE in labels ? 'control-plane' : 'worker'));
   if (!roles.includes('control-plane')) throw new Error('must have at least one control-plane node');
   const names = nodeNamesOf(cluster, roles);
   const { tell, found } = collectNotices(file);

@@ -1,5 +1,6 @@
 /** Reads the nodes from a kind configuration file and adds the settings from their kubeadm patches. Pure. */
 import { posix } from 'node:path';
+import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';
 import {
   KUBEADM_PKI,
   type LabConfig,
@@ -8,7 +9,7 @@ import {
   type NodeSettings,
 } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
-import { CONTROL_PLANE, readMount, readPort } from '../../core/node-settings.ts';
+import { readMount, readPort } from '../../core/node-settings.ts';
 import type { Tell } from '../../core/notices.ts';
 import type { ReadFolder } from './kubeadm/patch-folder.ts';
 import { type ParseYaml, readPatches } from './kubeadm/patches.ts';
@@ -143,15 +144,15 @@ export function nodeSettingsOf(
   const isControlPlane = role === 'control-plane';
   for (const { containerPort } of isControlPlane ? (ports ?? []) : [])
     if (CONTROL_PLANE_PORTS.has(containerPort)) tell.reject(`port ${containerPort}`, OUTSIDE_NODES);
-  const taints = (registration.taints ?? (isControlPlane ? [`${CONTROL_PLANE}:NoSchedule`] : [])).filter(
-    (taint) => !isAlone || taint.split(/[=:]/)[0] !== CONTROL_PLANE,
+  const taints = (registration.taints ?? (isControlPlane ? [`${CONTROL_PLANE_ROLE}:NoSchedule`] : [])).filter(
+    (taint) => !isAlone || taint.split(/[=:]/)[0] !== CONTROL_PLANE_ROLE,
   );
   const replaced = Object.keys(labels ?? {}).filter((key) => !(key in (registration.labels ?? labels ?? {})));
   if (replaced.length > 0)
     tell(`the labels ${replaced.join(', ')} are kept; kind would replace them with the patch's node-labels`);
   return {
     ...(name !== undefined && { name }),
-    labels: { ...(isControlPlane && { [CONTROL_PLANE]: '' }), ...labels, ...registration.labels },
+    labels: { ...(isControlPlane && { [CONTROL_PLANE_ROLE]: '' }), ...labels, ...registration.labels },
     ...(taints.length > 0 && { taints }),
     ...(Object.keys(args).length > 0 && { kubeletExtraArgs: args }),
     mounts,

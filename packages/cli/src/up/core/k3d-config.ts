@@ -1,7 +1,8 @@
+import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';
 import { UsageError } from '@kubelab/component-base';
 import { type LabConfig, type NodeMount, type NodeSettings, SETTINGS } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
-import { CONTROL_PLANE, quantity, readMount, readPort } from '../../core/node-settings.ts';
+import { quantity, readMount, readPort } from '../../core/node-settings.ts';
 import { collectNotices, type Tell } from '../../core/notices.ts';
 import { k3sClusterSettings, k3sNodeSettings } from './k3s-args.ts';
 
@@ -93,7 +94,7 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
     return {
       ...settings,
       labels: {
-        ...(node.role === 'server' ? { [CONTROL_PLANE]: '' } : {}),
+        ...(node.role === 'server' ? { [CONTROL_PLANE_ROLE]: '' } : {}),
         ...Object.fromEntries(forNode(node, labels).map(([key, text = '']) => [key, text])),
         ...settings.labels,
       },

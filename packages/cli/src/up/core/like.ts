@@ -1,8 +1,8 @@
 /** The configurations that `up --like` names: the clusters that courses are most often written for. Pure. */
+import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';
 import { UsageError } from '@kubelab/component-base';
 import { isNodeName, type LabConfig, type LabPlan, LESSON_NODES } from '@kubelab/lab/plan';
 import { oneOf } from '../../core/flag-values.ts';
-import { CONTROL_PLANE } from '../../core/node-settings.ts';
 import { LIKE_NAMES, type LikeName } from './like-names.ts';
 import { orderNodes } from './node-order.ts';
 
@@ -41,7 +41,7 @@ const CONFIGS = {
     context: 'kubernetes-admin@kubernetes',
     nodePrefix: 'node',
     nodes: [
-      { name: LESSON_NODES[0], role: 'control-plane', taints: [`${CONTROL_PLANE}:NoSchedule`] },
+      { name: LESSON_NODES[0], role: 'control-plane', taints: [`${CONTROL_PLANE_ROLE}:NoSchedule`] },
       { name: LESSON_NODES[1] },
     ],
   }),

@@ -1,5 +1,6 @@
 /** Matches the entries of a configuration file's `nodes` list to the nodes of a lab. Pure. */
 import { isDeepStrictEqual } from 'node:util';
+import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';
 import { must, UsageError } from '@kubelab/component-base';
 import {
   type LabPlan,
@@ -10,7 +11,6 @@ import {
   NODE_LISTS,
   type NodeSettings,
 } from '@kubelab/lab/plan';
-import { CONTROL_PLANE } from '../../core/node-settings.ts';
 
 type Ordered = (NodeSettings | undefined)[];
 
@@ -87,7 +87,7 @@ export function nodesOfRequest(
   for (const node of current ? membersOf(current, 'node') : []) nodes[node.index - 1] = node;
   // In entries from a kind configuration, only the control-plane label indicates the role.
   const withRole = (node: NodeSettings): NodeSettings =>
-    CONTROL_PLANE in (node.labels ?? {}) ? { ...node, role: 'control-plane' } : node;
+    CONTROL_PLANE_ROLE in (node.labels ?? {}) ? { ...node, role: 'control-plane' } : node;
   const ordered = clearOrder(
     hosts > 0 && current?.kindCluster ? entries.map(withRole) : entries,
     nodes,

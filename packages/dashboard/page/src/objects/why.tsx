@@ -5,7 +5,7 @@ import {
   type PlacementRow,
   type PlacementTable,
   type QuestionBoard,
-  QUESTIONS_PATH,
+  QUESTIONS,
   rulesOf,
 } from '@kubelab/inspect/placement';
 import { fieldOf } from '@kubelab/inspect/recording';
@@ -26,7 +26,7 @@ const FORBIDDEN =
 export function Why({ pod }: { pod: AnyObject }) {
   const { namespace = '', name } = pod.metadata;
   const nodeName = fieldOf(pod.spec, 'nodeName');
-  const mayAsk = useCan({ verb: 'patch', resource: 'configmaps', ...QUESTIONS_PATH });
+  const mayAsk = useCan({ verb: 'patch', resource: 'configmaps', ...QUESTIONS });
   const [answer, setAnswer] = useState<PlacementTable | string>("Loading the scheduler's scores …");
   useEffect(() => {
     if (mayAsk !== true) return undefined;
@@ -133,8 +133,8 @@ function WhyRow({ row: { name, total, scores, refusedBy }, rules, most, isChosen
   );
 }
 
-const COLLECTION = `/api/v1/namespaces/${QUESTIONS_PATH.namespace}/configmaps`;
-const PATH = `${COLLECTION}/${QUESTIONS_PATH.name}`;
+const COLLECTION = `/api/v1/namespaces/${QUESTIONS.namespace}/configmaps`;
+const PATH = `${COLLECTION}/${QUESTIONS.name}`;
 
 const board: QuestionBoard = {
   async read() {
@@ -152,7 +152,7 @@ const board: QuestionBoard = {
   async create(data) {
     await kube(COLLECTION, {
       method: 'POST',
-      body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: QUESTIONS_PATH, data },
+      body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: QUESTIONS, data },
     });
   },
   sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),

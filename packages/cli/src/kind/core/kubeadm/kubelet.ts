@@ -1,4 +1,5 @@
 /** Translates a KubeletConfiguration and `kubeletExtraArgs` into the flags of kubelab's kubelet. Pure. */
+import { MANIFESTS } from '@kubelab/api/node-data';
 import { errorMessage, type FlagSpecs } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
 import { readKubeletConfig } from '@kubelab/kubelet/config-file';
@@ -56,7 +57,7 @@ const FIXED: readonly (readonly [field: string, flag: string, rule: Rule])[] = [
   ['cpuCFSQuota', 'cpu-cfs-quota', always(['true'], NO_EQUIVALENT)],
   ['protectKernelDefaults', 'protect-kernel-defaults', always(['false'], NO_EQUIVALENT)],
   ['cgroupDriver', 'cgroup-driver', always(['systemd', 'cgroupfs'], NO_EQUIVALENT)],
-  ['staticPodPath', 'pod-manifest-path', always(['/etc/kubernetes/manifests'], MANAGED)],
+  ['staticPodPath', 'pod-manifest-path', always([MANIFESTS], MANAGED)],
   ['address', 'address', always(['0.0.0.0', '::'], MANAGED)],
   ['port', 'port', always(['10250'], MANAGED)],
 ];
