@@ -38,12 +38,7 @@ export const COMPONENTS = Object.keys(MAINS);
  * Avoid adding more V8 flags. Most of them stop Node from using the precompiled code of its built-in modules, which delays the start of
  * each process by 50 ms.
  */
-const NODE_OPTIONS = [
-  '--max-semi-space-size=1',
-  '--no-parallel-scavenge',
-  '--v8-pool-size=1',
-  '--disable-warning=ExperimentalWarning',
-];
+const NODE_OPTIONS = ['--max-semi-space-size=1', '--no-parallel-scavenge', '--v8-pool-size=1'];
 
 // Disable V8's background threads for etcd. They run at the lowest priority, so on a busy machine etcd would have to wait for them, and
 // their pending work would fill memory.

@@ -62,7 +62,7 @@ export class PageBuild {
 /** Runs the bundler in a child process, so that its memory is freed after the build. */
 function build(): Promise<void> {
   return new Promise((done, reject) => {
-    const words = ['--disable-warning=ExperimentalWarning', join(PAGE, 'build.ts')];
+    const words = [join(PAGE, 'build.ts')];
     execFile(process.execPath, words, { timeout: BUILD_TIMEOUT_MS }, (error, stdout, stderr) => {
       if (error === null) done();
       else reject(new Error(`${stderr}${stdout}`.trim() || error.message));

@@ -53,7 +53,7 @@ async function markChecked(hash: string, time: Date): Promise<void> {
 
 async function runBundler(hash: string): Promise<void> {
   // The bundler runs in a process of its own, so that its memory is freed afterwards.
-  const words = ['--disable-warning=ExperimentalWarning', BUNDLER, hash];
+  const words = [BUNDLER, hash];
   try {
     await promisify(execFile)(process.execPath, words);
   } catch (error) {
