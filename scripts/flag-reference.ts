@@ -27,6 +27,7 @@ function flagTable(lines: readonly string[]): string {
 function paragraphToMarkdown(paragraph: string): string {
   const lines = paragraph.split('\n');
   if (lines[0] === 'Flags:') return flagTable(lines.slice(1));
+  if (/^(Common|Other) flags:\n/.test(paragraph)) return `${lines[0]}\n\n${flagTable(lines.slice(1))}`;
   if (paragraph.startsWith('Usage: '))
     return preformatted(lines.map((line) => line.replace('Usage:', '').trim()));
   // Indented lines are examples or aligned columns.

@@ -4,11 +4,9 @@
  */
 import { main } from '@kubelab/cli';
 import { COMMANDS } from '../packages/cli/src/commands/index.ts';
+import { PUBLIC_COMPONENTS } from '../packages/cli/src/core/public-components.ts';
 
-/** The components that have an upstream counterpart. The other programs of a lab are internal. */
-const COMPONENTS = ['etcd-lite', 'apiserver', 'scheduler', 'controller-manager', 'kubelet', 'kube-proxy'];
-
-for (const name of process.argv[2] === 'commands' ? Object.keys(COMMANDS) : COMPONENTS) {
+for (const name of process.argv[2] === 'commands' ? Object.keys(COMMANDS) : PUBLIC_COMPONENTS) {
   process.stdout.write(`=== ${name}\n`);
   if ((await main([name, '--help'])) !== 0) throw new Error(`"kubelab ${name} --help" failed`);
 }

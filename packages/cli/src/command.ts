@@ -38,6 +38,8 @@ export interface CommandSpec<S extends CommandFlags> {
   readonly usage: string;
   readonly summary: string;
   readonly flags: S;
+  /** The flags that `--help` shows first. Only a command with many flags needs this. */
+  readonly commonFlags?: readonly (NoInfer<keyof S & string> | keyof typeof COMMON)[];
   /** The minimum and maximum number of positional arguments. */
   readonly words?: readonly [number, number];
   /** Shell completions for the positional arguments. The default is file names. */
@@ -84,7 +86,7 @@ export function defineCommand<const S extends CommandFlags>(spec: CommandSpec<S>
       const separator = argv.indexOf('--');
       const own = separator < 0 ? argv : argv.slice(0, separator);
       if (own.includes('--help') || own.includes('-h')) {
-        process.stdout.write(helpText(`kubelab ${spec.usage}`, spec.summary, specs));
+        process.stdout.write(helpText(`kubelab ${spec.usage}`, spec.summary, specs, spec.commonFlags));
         return 0;
       }
       // Flags are parsed first, because "unknown flag" is a more useful error than "unexpected argument".

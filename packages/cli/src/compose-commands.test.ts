@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Diagnosis } from '@kubelab/inspect/why';
-import { usage } from './commands/index.ts';
+import { fullUsage, usage } from './commands/index.ts';
 import { insteadInCompose, isAvailable } from './compose-commands.ts';
 import { withFullDisk } from './status/full-disk.ts';
 import { asCalled } from './terminal.ts';
@@ -10,7 +10,7 @@ process.env.KUBELAB_COMPOSE_FOLDER = '/project';
 
 test('under Compose, the help lists only the commands that work, and the others have a hint', () => {
   assert.match(usage(), /^ {2}why /m);
-  assert.doesNotMatch(usage(), /^ {2}(up|learn|etcd-lite)\b/m);
+  assert.doesNotMatch(usage() + fullUsage(), /^ {2}(up|learn|etcd-lite)\b/m);
   assert.equal(isAvailable('scheduler'), false);
   assert.match(asCalled(insteadInCompose('backup')), /"docker compose run --rm kubelab save NAME"/);
   assert.match(asCalled(insteadInCompose('learn')), /install Node\.js, and run "\.\/kubelab learn"/);

@@ -2,11 +2,12 @@ import { errorMessage, nearest, UsageError, withSourceLines } from '@kubelab/com
 import { harmless } from '@kubelab/component-base/errors';
 import { COMPONENTS, runComponentHere } from '@kubelab/lab/self';
 import { COMMON } from './command.ts';
-import { COMMANDS, FOR_ANY_VERSION, usage } from './commands/index.ts';
+import { COMMANDS, FOR_ANY_VERSION, fullUsage, usage } from './commands/index.ts';
 import { insteadInCompose, isAvailable } from './compose-commands.ts';
 import { toHostEngine } from './core/docker-env.ts';
 import { commandFirst } from './core/leading-flags.ts';
 import { hintForOtherTools } from './core/other-tools.ts';
+import { PUBLIC_COMPONENTS } from './core/public-components.ts';
 import { DISK_FULL, diskHint } from './disk-errors.ts';
 import { flushOutput, outliveReaders } from './output.ts';
 import { asCalled, forCompose } from './terminal.ts';
@@ -20,7 +21,7 @@ export async function main(argv: readonly string[]): Promise<number> {
   if (name === 'help' && (Object.hasOwn(COMMANDS, topic) || COMPONENTS.includes(topic)))
     return await main([topic, '--help']);
   if (name === '' || name === 'help' || name === '--help' || name === '-h') {
-    process.stdout.write(forCompose(usage()));
+    process.stdout.write(forCompose(rest.includes('--all') ? fullUsage() : usage()));
     return name === '' ? 2 : 0;
   }
   if (COMPONENTS.includes(name) && isAvailable(name)) {
@@ -75,10 +76,10 @@ async function runCommand(argv: readonly string[]): Promise<number> {
   if (!isAvailable(name) && (load !== undefined || COMPONENTS.includes(name)))
     throw new UsageError(`the command "${name}" is not available under Compose`, insteadInCompose(name));
   if (load === undefined) {
-    const near = nearest(name, [...Object.keys(COMMANDS), ...COMPONENTS]);
+    const near = nearest(name, [...Object.keys(COMMANDS), ...PUBLIC_COMPONENTS]);
     throw new UsageError(
       `unknown command "${name}"`,
-      near === undefined ? 'see "kubelab help"' : `did you mean "${near}"?`,
+      near === undefined ? 'see "kubelab help --all"' : `did you mean "${near}"?`,
     );
   }
   const command = await load.load();

@@ -241,25 +241,33 @@ function editDistance(a: string, b: string): number {
   return row[b.length] ?? 0;
 }
 
-/** Returns the `--help` text: a usage line, followed by the sorted flags. */
-export function helpText(usage: string, summary: string, specs: FlagSpecs): string {
+/** Returns the `--help` text: a usage line, the `common` flags in their order, and then the others, sorted. */
+export function helpText(
+  usage: string,
+  summary: string,
+  specs: FlagSpecs,
+  common: readonly string[] = [],
+): string {
   const rows = Object.entries(specs)
     .filter(([, { isHidden }]) => isHidden !== true)
     .toSorted(([a], [b]) => a.localeCompare(b))
-    .map(
-      ([name, spec]) =>
-        [`  --${name} ${spec.type === 'boolean' ? '' : spec.type}`.trimEnd(), describe(spec)] as const,
-    );
-  const width = Math.max(0, ...rows.map(([left]) => left.length)) + 3;
-  return [
-    `Usage: ${usage}`,
-    '',
-    summary,
-    '',
-    'Flags:',
-    ...rows.map(([left, right]) => left.padEnd(width) + right),
-    '',
-  ].join('\n');
+    .map(([name, spec]) => ({
+      name,
+      left: `  --${name} ${spec.type === 'boolean' ? '' : spec.type}`.trimEnd(),
+      right: describe(spec),
+    }));
+  const section = (heading: string, shown: typeof rows) => {
+    const width = Math.max(0, ...shown.map(({ left }) => left.length)) + 3;
+    return [heading, ...shown.map(({ left, right }) => left.padEnd(width) + right), ''];
+  };
+
+  const first = common.flatMap((wanted) => rows.filter(({ name }) => name === wanted));
+  const others = rows.filter((row) => !first.includes(row));
+  const sections =
+    first.length === 0
+      ? section('Flags:', rows)
+      : [...section('Common flags:', first), ...section('Other flags:', others)];
+  return [`Usage: ${usage}`, '', summary, '', ...sections].join('\n');
 }
 
 function describe(spec: FlagSpec): string {

@@ -1,6 +1,6 @@
-import { COMPONENTS } from '@kubelab/lab/self';
 import type { Command, CommandTable } from '../command.ts';
 import { isAvailable } from '../compose-commands.ts';
+import { PUBLIC_COMPONENTS } from '../core/public-components.ts';
 
 /** Builds the command table entries for the commands that a module exports. The module is only loaded when one of them is run. */
 function from<Name extends string>(
@@ -15,7 +15,7 @@ function from<Name extends string>(
   );
 }
 
-/** Every command, under its heading in `kubelab help`. */
+/** Every command, under its heading in `kubelab help --all`. */
 const GROUPS: Readonly<Record<string, CommandTable>> = {
   'Get started': {
     ...from(() => import('./up.ts'), { up: 'start a lab, or add nodes and components to it' }),
@@ -131,32 +131,44 @@ export const FOR_ANY_VERSION: readonly string[] = [
   'kubectl helm env kubeconfig shell ssh cp docker crictl learn join restore envtest crashtest',
 ].flatMap((names) => names.split(' '));
 
-/** The kubelab programs that have an upstream counterpart: a Kubernetes component or etcd. */
-const WITH_UPSTREAM = ['etcd-lite', 'apiserver', 'scheduler', 'controller-manager', 'kubelet', 'kube-proxy'];
+/** The commands that a newcomer needs. `kubelab help` lists only these, so that it fits on one screen. */
+const FOR_NEWCOMERS =
+  'up demo open learn kubectl load status logs why kill stop start reset down doctor'.split(' ');
 
+/** Returns the text of `kubelab help`. */
 export function usage(): string {
-  const groups = Object.entries(GROUPS).flatMap(([heading, commands]) => {
-    const rows = Object.entries(commands).filter(([name]) => isAvailable(name));
-    const lines = rows.map(([name, { summary }]) => `  ${name.padEnd(13)}${summary}`);
-    return lines.length === 0 ? [] : [`${heading}:`, ...lines, ''];
-  });
-  const programs = [
+  return helpPage([
+    ...commandList('Common commands', FOR_NEWCOMERS, 9),
+    'Run "kubelab help --all" to list all commands.',
+  ]);
+}
+
+/** Returns the text of `kubelab help --all`. */
+export function fullUsage(): string {
+  const components = [
     'Components that you can run directly, with the flag names of their upstream counterparts:',
-    `  ${WITH_UPSTREAM.join(', ')}`,
-    '',
-    "kubelab's own programs, which a lab starts for you:",
-    `  ${COMPONENTS.filter((name) => !WITH_UPSTREAM.includes(name)).join(', ')}`,
+    `  ${PUBLIC_COMPONENTS.join(', ')}`,
     '',
   ];
+  return helpPage([
+    ...Object.entries(GROUPS).flatMap(([heading, group]) => commandList(heading, Object.keys(group), 13)),
+    ...(PUBLIC_COMPONENTS.every(isAvailable) ? components : []),
+    'A "member" is a node or component of a lab, such as node-1 or etcd-2.',
+  ]);
+}
 
+function commandList(heading: string, names: readonly string[], width: number): string[] {
+  const lines = names.filter(isAvailable).map((name) => `  ${name.padEnd(width)}${COMMANDS[name]?.summary}`);
+  return lines.length === 0 ? [] : [`${heading}:`, ...lines, ''];
+}
+
+function helpPage(body: readonly string[]): string {
   return [
     'kubelab runs a Kubernetes cluster that you can inspect, break and reset.',
     '',
     'Usage: kubelab <command> [flags]',
     '',
-    ...groups,
-    ...(COMPONENTS.every(isAvailable) ? programs : []),
-    'A "member" is a node or component of a lab, such as node-1 or etcd-2.',
+    ...body,
     'Run "kubelab <command> --help" for more information about a command.',
     '',
   ].join('\n');

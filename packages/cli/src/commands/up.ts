@@ -13,6 +13,7 @@ const UP = {
   summary:
     'Starts a lab and waits until it is ready. If the lab already exists, adds any missing nodes and components.',
   flags: UP_FLAGS,
+  commonFlags: ['name', 'nodes', 'driver', 'light', 'like', 'config', 'merge-kubeconfig', 'yes'] as const,
   async run({ flags }: CommandInput<typeof UP_FLAGS>, options: Partial<UpOptions> = {}) {
     const labName = (inFile: string | undefined) =>
       flags.name === COMMON.name.default ? (inFile ?? flags.name) : flags.name;

@@ -74,6 +74,11 @@ const CASES: readonly (readonly [line: string, expected: string])[] = [
   ['kind delete cluster --re', ''],
   ['kind load image-archive ', ':files'],
   ['completion ', 'bash zsh fish'],
+  ['help -', '--all'],
+  ['help sav', 'save saves'],
+  ['help save ', ''],
+  ['sche', 'scheduler'],
+  ['superv', ''],
 ];
 
 for (const [line, expected] of CASES)

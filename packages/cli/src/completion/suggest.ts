@@ -3,6 +3,7 @@ import type { FlagSpec } from '@kubelab/component-base';
 import { COMPONENTS } from '@kubelab/lab/self';
 import { COMMON, type CommandFlags, type CommandTable, SHORT, type Syntax } from '../command.ts';
 import { commandIndex } from '../core/leading-flags.ts';
+import { PUBLIC_COMPONENTS } from '../core/public-components.ts';
 import { FILES, type Suggestions } from '../suggestions.ts';
 
 /** The line that tells the scripts in `shells/` to complete a file name. */
@@ -29,13 +30,18 @@ export async function suggest(commands: CommandTable, argv: readonly string[]): 
   if (at > earlier.length)
     return flagValues(COMMON, earlier.at(-1)?.slice(2) ?? '', read(COMMON, []), current);
   const name = earlier[at];
+  const summaries = Object.entries(commands).map(([each, { summary }]) => [each, summary] as const);
   if (name === undefined)
     return described(current, [
-      ...Object.entries(commands).map(([each, { summary }]) => [each, summary] as const),
-      ['help', 'list the commands'],
+      ...summaries,
+      ['help', 'list the common commands, or all with --all'],
       // Components are rarely run by hand, so suggest them only after the user has typed a prefix.
-      ...(current === '' ? [] : COMPONENTS.map((each) => [each, 'run this component directly'] as const)),
+      ...(current === ''
+        ? []
+        : PUBLIC_COMPONENTS.map((each) => [each, 'run this component directly'] as const)),
     ]);
+  if (name === 'help' && at === earlier.length - 1)
+    return described(current, [['--all', 'list all commands'], ...summaries]);
   const before = earlier.toSpliced(at, 1);
   if (COMPONENTS.includes(name) || before.includes('--')) return [FILES_LINE];
   if (!Object.hasOwn(commands, name)) return [];
