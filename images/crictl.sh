@@ -36,7 +36,7 @@ command=${1-}
 [ $# = 0 ] || shift
 case $command in
   images | image | img)
-    quiet= wanted=
+    quiet='' wanted=''
     for word; do
       case $word in
         ls | list) ;;
@@ -60,7 +60,9 @@ case $command in
       names=$(echo "$images" | awk -v name="$(full_name "$word")" -v id="sha256:${word#sha256:}" \
         '$1 == name || $1 == name ":latest" || (length(id) > 12 && index($2, id) == 1) { print $1 }')
       [ -n "$names" ] || { echo "no such image $word" >&2; exit 1; }
+      # shellcheck disable=SC2086 # a list of words
       if [ -e /etc/crictl.yaml ]; then ctr -n k8s.io images delete $names; else docker rmi $names; fi >/dev/null
+      # shellcheck disable=SC2086 # a list of words
       printf 'Deleted: %s\n' $names
     done
     ;;

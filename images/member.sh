@@ -17,4 +17,5 @@ elif [ -f "$root/dist/kubelab.js" ]; then main=$root/dist/kubelab.js
 else main=$root/packages/cli/src/main.ts
 fi
 # In a static pod, KUBELAB_NODE is a link to Node.js that is named after the component, so that "ps" shows the component's name.
+# shellcheck disable=SC2086 # a list of words
 exec "${KUBELAB_NODE:-node}" $heap --no-parallel-scavenge --v8-pool-size=1 "$main" "$@"

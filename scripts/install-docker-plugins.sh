@@ -11,5 +11,6 @@ done
 echo "Installing for the tests:$missing"
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
+# shellcheck disable=SC2086 # a list of words
 "$(dirname "$0")/unpack-debian-13.sh" "$folder" $missing
 install -D -t /usr/local/lib/docker/cli-plugins "$folder"/usr/libexec/docker/cli-plugins/*

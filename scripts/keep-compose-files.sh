@@ -20,6 +20,7 @@ for (const each of folders)
 list_copies() {
   project=$(docker inspect --format '{{index .Config.Labels "com.docker.compose.project"}}' "$container")
   created=$(docker inspect --format '{{.Created}}' "$container")
+  # shellcheck disable=SC2086 # a list of words
   found=$("$@" run --rm --no-deps -T --entrypoint node "$node" -e "$newer" "$created" $folders </dev/null) || exit
   for each in $(echo "$found" | tr / _); do
     docker volume ls --quiet --filter "label=com.docker.compose.project=$project" \

@@ -22,6 +22,7 @@ if [ -n "$need" ]; then
   echo "Installing for the tests:$need"
   export DEBIAN_FRONTEND=noninteractive RUNLEVEL=1
   apt-get -qq update
+  # shellcheck disable=SC2086 # a list of words
   apt-get -qq install -y --no-install-recommends $need >/dev/null
 fi
 

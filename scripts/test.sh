@@ -26,7 +26,7 @@ fi
 
 # Each program is listed as COMMAND:PACKAGE. Without root or apt, missing programs are not installed, and the tests that need them are
 # skipped.
-programs='dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 busybox:busybox-static jq:jq curl:curl chromium:chromium'
+programs='dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 busybox:busybox-static jq:jq curl:curl shellcheck:shellcheck chromium:chromium'
 packages=libfaketime
 # A unit test runs the pause program of the other architecture, and CI does not allow it to be skipped.
 [ "${CI:-}" != true ] || programs="$programs qemu-aarch64-static:qemu-user-static"
@@ -51,6 +51,7 @@ if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null 2>&1; then
     # Since Debian 13, Docker's client is a separate package.
     command -v docker >/dev/null 2>&1 || ! apt-cache show docker-cli >/dev/null 2>&1 || need="$need docker-cli"
     export DEBIAN_FRONTEND=noninteractive RUNLEVEL=1
+    # shellcheck disable=SC2086 # a list of words
     apt-get -qq update && apt-get -qq install -y --no-install-recommends $need >/dev/null 9<&- || echo "Could not install all of:$need"
   fi
   # Debian 12's kubectl is too old.

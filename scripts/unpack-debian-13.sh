@@ -8,7 +8,6 @@ mkdir -p "$1"
 target=$(cd "$1" && pwd)
 shift
 [ "$(id -u)" != 0 ] || apt-get -qq update
-# shellcheck disable=SC2016
 mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

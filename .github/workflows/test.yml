@@ -76,6 +76,7 @@ jobs:
           node-version: 26
           cache: npm
       - run: command -v kubectl || brew install kubernetes-cli
+      - run: command -v shellcheck || brew install shellcheck
       - run: ./kubelab version
       - run: npm test
       - run: npm run test:e2e -- tests/lab/hollow.e2e tests/lab/light.e2e

@@ -1,6 +1,8 @@
 # What the checks of all lessons have in common. A check changes nothing, and prints one line that says what it found.
+# shellcheck shell=bash
 
 # The advice for a mistake that cannot be undone.
+# shellcheck disable=SC2034 # the checks use it
 AGAIN='To restart the lesson, select "Again" in the dashboard or run "kubelab learn again".'
 
 # Ends the check as "not done yet".
@@ -67,12 +69,12 @@ member_state() {
 
 # What the learner has written into the file "answer", in lowercase and without spaces or quotes.
 answer() {
-  [ ! -f answer ] || tr -d "[:space:]\"'" < answer | tr A-Z a-z
+  [ ! -f answer ] || tr -d "[:space:]\"'" < answer | tr '[:upper:]' '[:lower:]'
 }
 
 # The words in the file "answer", in lowercase and one per line.
 answer_words() {
-  [ ! -f answer ] || tr A-Z a-z < answer | grep -oE '[a-z0-9-]+'
+  [ ! -f answer ] || tr '[:upper:]' '[:lower:]' < answer | grep -oE '[a-z0-9-]+'
 }
 
 # The first number in the file "answer", which can be spelled out.

@@ -24,8 +24,10 @@ look() {
   sed -nE 's/^(Umask|Uid|Gid|Groups|Cap...|NoNewPrivs|Seccomp):\s*/process \1=/p' /proc/$$/status
   awk '{ print "mount " $2 "=" ($3 == "tmpfs" ? $3 : "other") " " substr($4, 1, 2) }' /proc/mounts
   files=$(find /v 2>/dev/null)
+  # shellcheck disable=SC2086 # a list of words
   stat -c 'stat %n=%A %u:%g' $files /etc/hosts /etc/resolv.conf /dev/termination-log /dev/shm \
     /var/run/secrets/kubernetes.io/serviceaccount/..data/* 2>/dev/null
+  # shellcheck disable=SC2086 # a list of words
   grep -s '' $files /etc/hosts /etc/hostname /etc/resolv.conf /proc/self/oom_score_adj \
     /proc/sys/kernel/domainname /proc/sys/kernel/shm_rmid_forced \
     /proc/sys/net/ipv4/ip_local_port_range /proc/sys/net/ipv4/ip_unprivileged_port_start \
@@ -49,6 +51,7 @@ echo "output of $name"
 exec 3<>"/test/$name.in"
 while :; do
   # An empty line announces a command, because a timeout in the middle of a line would lose a part of it.
+  # shellcheck disable=SC3045 # BusyBox's sh has -t
   read -r -t 2 _ <&3 || continue
   read -r verb first second <&3
   {

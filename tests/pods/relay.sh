@@ -4,6 +4,7 @@
 printf 'Content-Type: text/plain\r\n\r\n'
 case ${PATH_INFO#/} in *[!a-z0-9,:-]*) exit 1 ;; esac
 IFS=,
+# shellcheck disable=SC2086 # a list of words
 set -- ${PATH_INFO#/}
 unset IFS
 verb=$1 folder=/node/$2

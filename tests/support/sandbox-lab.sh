@@ -11,7 +11,7 @@ get() { timeout "$1" busybox wget -Y off -qO- "http://$address:$2/" 2>/dev/null;
 
 if [ "$how" = kind ]; then
   echo '== unasked'
-  KUBELAB_NO_LIMITS= "$kubelab" kind create cluster --name "$name"
+  KUBELAB_NO_LIMITS='' "$kubelab" kind create cluster --name "$name"
 fi
 
 echo '== start'
@@ -85,7 +85,7 @@ kind: NetworkPolicy
 metadata: {name: web}
 spec: {podSelector: {matchLabels: {app: web}}}
 END
-if kubectl create -f policy.yaml 2>&1 >/dev/null; then
+if { kubectl create -f policy.yaml >/dev/null; } 2>&1; then
   web=$(kubectl get pod web -o jsonpath='{.status.podIP}')
   place="{\"spec\": {\"nodeName\": \"$(kubectl get pod web -o jsonpath='{.spec.nodeName}')\"}}"
   kubectl run neighbor --image=kubelab-test/web:1 --restart=Never --overrides="$place" --command -- \

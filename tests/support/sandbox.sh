@@ -52,6 +52,7 @@ machine)
 cgroups)
   if has no-controllers-v2 || has threaded-cgroup; then mount -t cgroup2 cgroup2 $cgroups; fi
   if has read-only-cgroups; then
+    # shellcheck disable=SC2013 # /proc/self/mounts escapes spaces
     for path in $(awk '$2 ~ "^/sys/fs/cgroup" { print $2 }' /proc/self/mounts); do mount -o remount,bind,ro "$path"; done
   fi
 

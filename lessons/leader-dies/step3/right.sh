@@ -1,3 +1,3 @@
 #!/bin/bash
 # Capital letters do not matter.
-echo "$(tr a-z A-Z < answer)." > answer
+echo "$(tr '[:lower:]' '[:upper:]' < answer)." > answer

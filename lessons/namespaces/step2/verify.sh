@@ -7,6 +7,7 @@ for namespace in default kube-system; do
   ! can list pods -n $namespace || fail "The robot can also list Pods in the namespace $namespace. Delete the binding that allows it."
 done
 for request in {delete,deletecollection}' pods' {get,list,watch}' secrets'; do
+  # shellcheck disable=SC2086 # a list of words
   ! can $request -n shop || fail "The robot can also $request. Remove that permission."
 done
 echo "The robot can list Pods in shop, but not in other namespaces."

@@ -1,4 +1,5 @@
 #!/bin/bash
+# shellcheck disable=SC2086 # $pair is two words
 . /opt/lesson/check.sh
 
 [ -n "$(get networkpolicies -n shop -o name)" ] || fail "The namespace shop has no NetworkPolicy.$(unapplied ingress.yaml from:)"

@@ -1,4 +1,5 @@
 #!/bin/bash
+# shellcheck disable=SC2086 # $pair is two words
 . /opt/lesson/check.sh
 
 [ "$(./connect monitoring/scraper shop/web)" = works ] || fail "monitoring/scraper cannot connect to web."

@@ -9,7 +9,7 @@ kubectl wait deployment/web --for=jsonpath='{.status.replicas}'=3 --timeout=60s
 kubectl delete pods -l app=web
 nodes=(node01 controlplane controlplane)
 for pod in $(kubectl get pods -l app=web -o jsonpath='{.items[*].metadata.name}'); do
-  kubectl create -f - <<< "{\"apiVersion\": \"v1\", \"kind\": \"Binding\", \"metadata\": {\"name\": \"$pod\"}, \"target\": {\"name\": \"$nodes\"}}"
+  kubectl create -f - <<< "{\"apiVersion\": \"v1\", \"kind\": \"Binding\", \"metadata\": {\"name\": \"$pod\"}, \"target\": {\"name\": \"${nodes[0]}\"}}"
   nodes=("${nodes[@]:1}")
 done
 kubectl rollout status deployment/web --timeout=120s

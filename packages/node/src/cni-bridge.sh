@@ -3,6 +3,7 @@
 # and `nsenter`. Allocated addresses are recorded in /run, which disappears with the node and its pods.
 # The script runs twice for every pod, and most of its cost comes from starting programs and subshells. It therefore uses shell builtins,
 # its functions set variables instead of printing, and it runs `ip` once on each side of the pod's veth pair.
+# shellcheck disable=SC2154 # "field" sets variables by name
 config=
 while read -r line || [ -n "$line" ]; do config=$config$line; done
 
@@ -10,7 +11,7 @@ while read -r line || [ -n "$line" ]; do config=$config$line; done
 field() {
   value=
   case $config in *\"$1\"*)
-    value=${config#*\"$1\"*\"}
+    value=${config#*\""$1"\"*\"}
     value=${value%%\"*}
     ;;
   esac

@@ -1,4 +1,5 @@
 # The startup file of a lesson's shell.
+# shellcheck shell=bash
 export KUBELAB_LESSON=1 EDITOR=vi
 PS1='\[\e[1;32m\]\h\[\e[0m\]:\w\$ '
 
@@ -18,4 +19,5 @@ complete -W 'status kill stop start pause resume cut reconnect logs why trace sa
   node01 etcd-1 etcd-2 etcd-3 apiserver-1 scheduler-1 controller-manager-1' kubelab
 
 [ ! -f /run/lesson/runs/session ] || . /run/lesson/runs/session
+# shellcheck source=/dev/null
 [ ! -f ~/.bashrc ] || . ~/.bashrc

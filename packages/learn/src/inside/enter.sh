@@ -15,7 +15,7 @@ mkdir -p $own /run/lesson-dev
 mount --bind "${0%/kit/*}" $own
 
 # Bind-mount the host's programs first, because they may be in a folder that the mounts below hide.
-for link in $own/kit/bound/*; do
+for link in "$own"/kit/bound/*; do
   [ -e "$link" ] || continue
   place=$own/kit/bin/${link##*/}
   [ -e "$place" ] || : >"$place"

@@ -1,5 +1,6 @@
 # Wraps kubectl so that commands that need a running pod wait for it. --verify needs this, because it runs code blocks faster than a reader
 # would.
+# shellcheck shell=bash
 kubectl() {
   [[ " $* " =~ \ (exec|logs|cp|wait)\  ]] || { command kubectl "$@"; return; }
   local early='pods "[^"]+" not found|does not have a host assigned|container not found|is waiting to start: (ContainerCreating|PodInit)'

@@ -6,6 +6,7 @@ lesson=${0%/kit/*}
 
 # Kill the processes that were started with KUBELAB_LESSON set. Terminals must stay open, because a lesson may be started from one. A
 # terminal's shell is not killed, because only its child processes start with that variable.
+# shellcheck disable=SC2013 # the paths have no spaces
 for environ in $(grep -ls KUBELAB_LESSON=1 /proc/[0-9]*/environ); do
   pid=${environ#/proc/}
   kill -KILL "${pid%/*}" 2>/dev/null || true

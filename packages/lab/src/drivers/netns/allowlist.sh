@@ -2,6 +2,7 @@
 # Sourced by own-files.sh. It chooses the host's files that a node sees: programs, kubelab's code and public
 # settings. It builds the lower overlay layers for the node's / and /etc in the folders "base" and "base-etc",
 # and lists the allowed paths in $layers, parents first, for own-files.sh to mount on top.
+# shellcheck disable=SC2154 # the script that sources this one sets some variables
 
 program_folders='/bin /sbin /lib /lib32 /lib64 /libx32 /nix/store /gnu/store /var/lib/ca-certificates
   /usr/bin /usr/sbin /usr/lib /usr/lib32 /usr/lib64 /usr/libx32 /usr/libexec /usr/share /usr/include /usr/etc
@@ -97,6 +98,7 @@ done
 must ln -s ../run ../run/lock base/var
 
 # Files that are not world-readable are left out, and so is the configuration of a cluster that runs on the host.
+# shellcheck disable=SC2086 # a list of words
 (cd /etc && find $etc_files \( -path ./kubernetes -o ! -type l ! -perm -o=r \) -prune -o -print0 2>/dev/null |
   tar -cf - --null --no-recursion -T - 2>/dev/null) | tar -xpf - --no-same-owner -C base-etc || must false "copying files of /etc"
 must cd base-etc

@@ -2,6 +2,7 @@
 # Sourced by init.sh. It moves the node into the cgroup $cgroup, so that limits, pause and kill apply to everything on the node. If the
 # machine does not allow that, the node runs without cgroups. $KUBELAB_CONTROLLERS limits the cgroup v2 controllers that are enabled.
 # $KUBELAB_OWN_CGROUPS is set if the cgroup that the node enters will be the root of its cgroup namespace: see own-cgroups.sh.
+# shellcheck disable=SC2154 # the script that sources this one sets some variables
 root=/sys/fs/cgroup
 lab_cgroup=${cgroup%/*}
 
@@ -10,7 +11,7 @@ lab_cgroup=${cgroup%/*}
 share_cpu() { # file, weight of one node, maximum weight
   [ -f "$1" ] || return 0
   weight=0
-  for node in "${1%/*}"/*/; do weight=$((weight + $2)); done
+  for _ in "${1%/*}"/*/; do weight=$((weight + $2)); done
   echo $((weight < $3 ? weight : $3)) > "$1"
 }
 is_in_root() { grep -Eq "$1" /proc/self/cgroup; }
@@ -42,7 +43,7 @@ enter_v1() {
     [ -w "$hierarchy" ] || { problem="$hierarchy is not writable"; return; }
   done
   in_root=$(is_in_root '^[0-9]+:([^:]*,)?cpu(,[^:]*)?:/$' && echo yes)
-  for hierarchy in $root/*/; do
+  for hierarchy in "$root"/*/; do
     [ "$hierarchy" != $root/unified/ ] || [ -n "${KUBELAB_OWN_CGROUPS:-}" ] || continue
     [ -f "${hierarchy}cgroup.procs" ] || continue
     mkdir -p "$hierarchy$cgroup" 2>/dev/null || continue

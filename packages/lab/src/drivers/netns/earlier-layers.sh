@@ -2,6 +2,7 @@
 # Sourced by own-files.sh for a node that has run before. The node's changes are stored separately for each
 # overlay, and its overlays may have been at other paths then: until 0.7.0, it had one for each of the host's
 # file systems. This script keeps all of those changes visible.
+# shellcheck disable=SC2154 # the script that sources this one sets some variables
 
 # Keeps the overlay of a path that the node no longer gets from the host, but without the host's files.
 keep_layer() {

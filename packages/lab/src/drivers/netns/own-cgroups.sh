@@ -10,6 +10,7 @@ own=$1; shift
 [ ! -f /sys/fs/cgroup/cgroup.controllers ] || own=$own/init
 staged=/run/kubelab/cgroup
 must mkdir -p $staged
+# shellcheck disable=SC2013 # /proc/self/mounts escapes spaces
 for hierarchy in $(awk '$3 ~ /^cgroup2?$/ && $2 ~ "^/sys/fs/cgroup" { print $2 }' /proc/self/mounts | sort -u); do
   [ -d "$hierarchy/$own" ] || continue
   must mount --bind "$hierarchy/$own" $staged

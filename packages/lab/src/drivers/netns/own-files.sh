@@ -5,6 +5,7 @@
 # $KUBELAB_MOUNTS lists the host paths that the node may write to, one per line. They are staged in /run/kubelab/mounts.
 # $KUBELAB_BUNDLES is a folder that the host changes while the node runs. It is bind-mounted, because an overlay would not show the changes.
 # If $KUBELAB_FOR_LESSONS is set, the node sees less of /etc, and no package database.
+# shellcheck disable=SC2154 # the script that sources this one sets some variables
 
 must() { "$@" || { echo "error: cannot set up the node's own file system: $* failed" >&2; exit 1; }; }
 
@@ -38,6 +39,7 @@ changes_of() { if [ -z "$1" ]; then echo files/root; else printf 'files/%.12s\n'
 overlay() { # host folder (lower layer), folder for changes (upper layer), mount point
   if [ ! -d "kept/$2" ]; then
     mkdir -p "kept/$2" "kept/$2.work" && chmod --reference="$1/" "kept/$2" || return
+  # shellcheck disable=SC3066,SC3067 # dash, bash and BusyBox have -O and -G
     { [ -O "$1" ] && [ -G "$1" ]; } || chown --reference="$1/" "kept/$2" || return
   fi
   [ -d "kept/$2.work" ] || mkdir "kept/$2.work" || return
