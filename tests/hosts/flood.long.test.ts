@@ -134,6 +134,32 @@ suite('an overloaded lab', { timeout: 20 * 60_000 }, () => {
       assert.ok(Math.max(...changes) <= 1, `the leaders changed ${changes.join(' and ')} times`);
     });
 
+  test("an administrator's flood of writes does not starve a webhook that reads the API", async (t) => {
+    const hooks = await WebhookServer.start();
+    const reading = open();
+    const writing = Array.from({ length: 8 }, () => openSession(lab, { isAdmin: true }));
+    t.after(async () => {
+      hooks.close();
+      for (const session of [reading, ...writing]) session.destroy();
+      await lab.kubectlOk(['delete', 'validatingwebhookconfiguration', 'configmaps']);
+    });
+    readBeforeAnswering(hooks, reading, tokens.webhook);
+    await addWebhook(lab, hooks, 'configmaps', { timeoutSeconds: 30 });
+
+    const writes = new Map<string, number>();
+    const write = async (worker: number) => {
+      for (const round of [1, 2]) {
+        const body = { metadata: { name: `c-0-${worker}-${round}` } };
+        const result = await ask(writing[worker % writing.length] ?? reading, '', 'POST', CONFIG_MAPS, body);
+        writes.set(result, (writes.get(result) ?? 0) + 1);
+      }
+    };
+    await Promise.all(Array.from({ length: 1500 }, (_, worker) => write(worker)));
+
+    assert.deepEqual([...writes], [['ok', 3000]]);
+    assert.equal(hooks.seen.length, 3000);
+  });
+
   test('a one-replica Deployment gets one pod, although a webhook takes 15 seconds', async (t) => {
     const hooks = await WebhookServer.start();
     t.after(() => hooks.close());

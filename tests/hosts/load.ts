@@ -7,10 +7,12 @@ import type { TestLab } from '../support/lab.ts';
 
 export const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
 
-export function openSession(lab: TestLab): ClientHttp2Session {
+/** With `isAdmin`, requests have the administrator's client certificate, and need no token. */
+export function openSession(lab: TestLab, { isAdmin = false } = {}): ClientHttp2Session {
   const read = (name: string) => readFileSync(join(lab.folder, name), 'utf8');
   return connect(/https:\/\/[\d.:]+/.exec(read('kubeconfig'))?.[0] ?? '', {
     ca: read('pki/ca.crt'),
+    ...(isAdmin && { cert: read('pki/admin.crt'), key: read('pki/admin.key') }),
     maxSessionMemory: 100,
   });
 }
@@ -64,7 +66,7 @@ export function ask(session: ClientHttp2Session, token: string, method: string, 
   const headers = {
     ':method': method,
     ':path': path,
-    authorization: `Bearer ${token}`,
+    ...(token !== '' && { authorization: `Bearer ${token}` }),
     'content-type': type,
   };
   return new Promise<string>((resolve) => {

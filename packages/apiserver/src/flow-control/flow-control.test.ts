@@ -61,7 +61,11 @@ const account = (name: string): User => ({
 });
 
 // The first writer shares a priority level, and one of its queues, with the webhook.
-for (const writer of [account('writer'), person('ann')])
+for (const [writer, writes, ownPlaces] of [
+  [account('writer'), 600, 300],
+  [person('ann'), 600, 300],
+  [{ name: 'admin', groups: ['system:masters', 'system:authenticated'] }, 1500, 0],
+] as const)
   test(`WAIT-3 a webhook can queue a request for each write of ${writer.name} that waits for it`, async (t) => {
     const api = await Harness.start();
     t.after(() => api.stop());
@@ -84,14 +88,14 @@ for (const writer of [account('writer'), person('ann')])
       return queued;
     }
 
-    for (let at = 0; at < 600; at++) {
+    for (let at = 0; at < writes; at++) {
       const seat = await limiter.enter(info('POST', configMaps), writer);
       void seat.run(() => waitOutside(() => Promise.withResolvers().promise));
     }
 
-    assert.equal(await countQueued(writer, 'PUT'), 300, "the writer's own queues do not grow");
+    assert.equal(await countQueued(writer, 'PUT'), ownPlaces, "the writer's own queues do not grow");
     const queued = await countQueued(account('webhook'), 'GET');
-    assert.ok(queued >= 600 && queued <= 900, `${queued} requests were queued`);
+    assert.ok(queued >= writes && queued <= writes + 300, `${queued} requests were queued`);
   });
 
 test('the debug endpoints show the requests of each priority level', async (t) => {

@@ -163,7 +163,7 @@ export class FlowController {
         'x-kubernetes-pf-flowschema-uid': schema.metadata.uid,
         'x-kubernetes-pf-prioritylevel-uid': level.uid,
       },
-      run: (serve) => (level.isExempt ? serve() : this.#outsideWaits(entering).run(serve)),
+      run: (serve) => this.#outsideWaits(entering).run(serve),
       leave: () => {
         count();
         level.end(record);
@@ -177,8 +177,9 @@ export class FlowController {
     const { width } = record;
     return new OutsideWaits({
       reserve: () => {
-        const placesMax = WAITING_PER_SEAT * Math.min(level.seatsMax, this.#options.requestsMax);
-        const release = level.waitingRoom.enter(flowKey(record), placesMax);
+        // Exempt requests have no limit, but are counted, because their webhook needs queue places too (WAIT-3).
+        const seats = level.isExempt ? Infinity : Math.min(level.seatsMax, this.#options.requestsMax);
+        const release = level.waitingRoom.enter(flowKey(record), WAITING_PER_SEAT * seats);
         if (release !== undefined) return release;
         level.totals.rejected++;
         this.#metrics.rejectedWhileRunning(level, record);
