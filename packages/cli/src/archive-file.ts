@@ -1,10 +1,11 @@
 import { createReadStream, createWriteStream } from 'node:fs';
-import { mkdtempDisposable, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { UsageError } from '@kubelab/component-base';
 import { freeBytes } from '@kubelab/lab/images';
+import { temporaryFolder } from './removed-at-end.ts';
 
 /** The temporary copy may use at most this fraction of the free disk space. The rest is needed to unpack the archive. */
 const DISK_SHARE_MAX = 0.5;
@@ -18,7 +19,7 @@ export async function withArchiveFile<T>(path: string, use: (file: string) => Pr
       `${path} is a device, not an archive`,
       'specify a file, or send the archive through a pipe',
     );
-  await using scratch = await mkdtempDisposable(join(tmpdir(), 'kubelab-pipe-'));
+  using scratch = await temporaryFolder(join(tmpdir(), 'kubelab-pipe-'));
   const copy = join(scratch.path, 'archive');
   let bytesLeft = DISK_SHARE_MAX * (await freeBytes(scratch.path));
   async function* limited(parts: AsyncIterable<Buffer>) {

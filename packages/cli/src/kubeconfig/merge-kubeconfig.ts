@@ -11,12 +11,12 @@ import { readText } from '@kubelab/component-base/text';
 import { type DriverLab, labHome } from '@kubelab/lab';
 import { adminKubeconfig } from '@kubelab/lab/folder';
 import { describeLab, type LabPlan, machineName } from '@kubelab/lab/plan';
+import { removedAtEnd } from '../removed-at-end.ts';
 import { ownStream, writeUserFile } from '../write-user-file.ts';
 import type { ContextOptions, EntryNames, Kubeconfig } from './kubeconfig-text.ts';
 
 const LOCK_TRIES = 40;
 const LOCK_POLL_MS = 50;
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /**
  * Matches the names that kubelab adds to a kubeconfig. These are the names of a lab's entries and the name of the extension that marks a
  * kind cluster.
@@ -216,6 +216,7 @@ async function lock(path: string): Promise<Disposable> {
         if (!hasCode(error, 'EPERM', 'ENOTSUP', 'ENOSYS')) throw error;
         return writeFile(file, '', { flag: 'wx' });
       });
+      // A leftover lock file would block kubectl as well as kubelab.
       return removedAtEnd(file);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
@@ -245,27 +246,6 @@ function removeIfAbandoned(file: string): void {
     // Read the link again, because the holder may have exited normally, and another may have taken the lock.
     if (hasCode(error, 'ESRCH') && read() === holder) rmSync(file, { force: true });
   }
-}
-
-/**
- * Removes the lock file when the returned object is disposed, or earlier if the process exits or is killed by a signal. A leftover lock
- * file would block kubectl as well as kubelab.
- */
-function removedAtEnd(file: string): Disposable {
-  const remove = () => {
-    for (const signal of SIGNALS) process.off(signal, onSignal);
-    process.off('exit', remove);
-    rmSync(file, { force: true });
-  };
-  const onSignal = (signal: NodeJS.Signals) => {
-    // If the command has its own handler for this signal, let that handler decide when to exit.
-    if (process.listenerCount(signal) > 1) return;
-    remove();
-    process.kill(process.pid, signal);
-  };
-  for (const signal of SIGNALS) process.prependListener(signal, onSignal);
-  process.on('exit', remove);
-  return { [Symbol.dispose]: remove };
 }
 
 /** Preserves the file's owner, even under sudo. Other users get no access, because the file contains keys. */
