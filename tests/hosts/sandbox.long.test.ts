@@ -106,8 +106,8 @@ suite('a pod with limits is reachable through its Service', { skip, concurrency:
       assert.equal(section('pause'), 'silent\nanswers');
       assert.match(section('delete'), /deleted[^\n]*$/);
       assert.equal(section('rules left'), '');
-      if (command === 'kind')
-        assert.match(section('unasked'), /memory limits.*\nHint: set KUBELAB_NO_LIMITS=1/);
+      for (const name of command === 'kind' ? ['unasked', 'unasked restore', 'unasked join'] : [])
+        assert.match(section(name), /memory limits.*\nHint: set KUBELAB_NO_LIMITS=1/);
       if (conditions === 'no-memory-v1') assert.equal(section('quota'), '100000');
 
       assert.equal(section('start').split('restricts the lab').length - 1, notices.length === 0 ? 0 : 1);

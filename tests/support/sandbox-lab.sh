@@ -34,6 +34,14 @@ if grep -q '"driver": *"hollow"' ".kubelab/$name"/*.json; then
   exit
 fi
 
+if [ "$how" = kind ]; then
+  echo '== unasked restore'
+  lab backup lab.backup >backup.log && KUBELAB_NO_LIMITS='' "$kubelab" restore lab.backup --name "$name-2"
+  echo '== unasked join'
+  # shellcheck disable=SC2046 # The arguments are separate words.
+  KUBELAB_NO_LIMITS='' "$kubelab" join $(lab token create | sed -n 's/.*kubelab join //p')
+fi
+
 echo '== apply'
 lab load ../web.tar
 kubectl apply -f - <<'END'

@@ -38,6 +38,7 @@ import { discover } from '../join/discover.ts';
 import { writeJoinedFiles } from '../join/joined-files.ts';
 import { requireAddress, reserveLink } from '../join/reserve-link.ts';
 import { tell, terminalReporter } from '../terminal.ts';
+import { requireLimits } from '../up/choose-driver.ts';
 import { requireCrio } from '../up/choose-runtime.ts';
 import { requireProxyMode } from '../up/proxy-mode.ts';
 
@@ -90,6 +91,7 @@ export const join = defineCommand({
     const { hasContainers, hasMemberNetwork } = describeDriver(driver);
     const gaps = hasContainers ? await requireNamespaces() : [];
     requireFeatures(gaps, info);
+    await requireLimits(gaps, terminalReporter());
     if (hasContainers && info.runtime === 'crio') await requireCrio(driver);
     if (gaps.length > 0) terminalReporter().warn(`warning: ${gapsNotice(gaps)}`);
     await requireProxyMode(

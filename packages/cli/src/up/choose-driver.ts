@@ -100,7 +100,7 @@ export async function usableDriver(wanted: DriverName | undefined, choice: Choic
 }
 
 /** Throws unless the user accepts nodes that ignore memory limits. A pod that Kubernetes kills would run there. */
-async function requireLimits(gaps: readonly Gap[], report: Reporter): Promise<void> {
+export async function requireLimits(gaps: readonly Gap[], report: Reporter): Promise<void> {
   const gap = gaps.find(({ feature }) => feature === 'cgroups' || feature === 'memory');
   if (gap === undefined || process.env.KUBELAB_NO_LIMITS === '1') return;
 
