@@ -481,7 +481,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     assert.equal(refused.code, 1);
     assert.match(
       refused.stderr,
-      new RegExp(`lab\\.json is damaged: run "\\./kubelab down --name ${lab.name}"`),
+      new RegExp(`lab\\.json is damaged.* "\\./kubelab down --name ${lab.name}" deletes them`),
     );
     await lab.ok(['down']);
     assert.ok(!existsSync(lab.folder));

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { testPlan } from '../testing/plans.ts';
 import { LabFolder, labHome } from './folder.ts';
 
 test('reports an invalid state file as damaged', async (t) => {
@@ -15,6 +16,22 @@ test('reports an invalid state file as damaged', async (t) => {
     await assert.rejects(folder.read(), /lab\.json is damaged/, text);
     assert.equal(await folder.isLab(), false, text);
   }
+});
+
+test('the error for a damaged state file says how to keep the data, and what deletes it', async (t) => {
+  const home = await mkdtemp(join(tmpdir(), 'kubelab-folder-'));
+  t.after(() => rm(home, { recursive: true }));
+  const folder = new LabFolder('lab', home);
+  const state = { version: 1, plan: testPlan(), down: [] } as const;
+  await folder.create(state);
+  await writeFile(join(folder.path, 'lab.json'), '{');
+
+  await assert.rejects(
+    folder.read(),
+    /replace the file with its copy, lab\.copy\.json.*down --name lab" deletes them/,
+  );
+  await copyFile(join(folder.path, 'lab.copy.json'), join(folder.path, 'lab.json'));
+  assert.equal((await folder.read())?.plan.name, state.plan.name);
 });
 
 test('concurrent changes of the state are all kept, and an unfinished write does not block removal', async (t) => {

@@ -176,7 +176,11 @@ export class LabFolder {
       throw new Error(`lab "${this.name}" is from a newer version of kubelab: update kubelab to use it`);
     if (state !== undefined) return state;
     const path = join(this.path, STATE_FILE);
-    throw new Error(`${path} is damaged: run "kubelab down --name ${this.name}" and create the lab again`);
+    const advice = (await this.isLab())
+      ? `To keep them, replace the file with its copy, ${COPY_FILE} in the same folder. ` +
+        `"kubelab down --name ${this.name}" deletes them with the lab`
+      : 'To keep them, restore the file from a backup. Deleting the folder deletes them too';
+    throw new Error(`${path} is damaged. The lab's saves and volumes are not affected. ${advice}`);
   }
 
   /** Returns a string that changes whenever the state is written. It is much cheaper than reading the state. */
