@@ -1,4 +1,4 @@
-import { mkdtempDisposable, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { naming, UsageError } from '@kubelab/component-base';
 import { openLab } from '@kubelab/lab';
@@ -7,7 +7,10 @@ import { SaveFolder, takeTurn } from '@kubelab/lab/saves';
 import { DATA, removeLeftovers, scratchPrefix, SNAPSHOT, writeBackup } from '../backup/backup-file.ts';
 import { saveSnapshot } from '../backup/store-snapshot.ts';
 import { backUpData } from '../backup/volume-data.ts';
+import { holdLab } from '../cluster/hold-lab.ts';
 import { defineCommand } from '../command.ts';
+import { temporaryFolder } from '../removed-at-end.ts';
+import { warn } from '../terminal.ts';
 import { isTaken } from '../write-user-file.ts';
 import { PARTIAL } from './save.ts';
 
@@ -18,7 +21,8 @@ export const backup = defineCommand({
   flags: { partial: PARTIAL },
   words: [1, 1],
   async run({ flags, words: [file = ''] }) {
-    const lab = await openLab(flags.name);
+    await using held = await holdLab(await openLab(flags.name), 'backing up', warn);
+    const { lab } = held;
     requireCapability(lab.plan, 'canBeBackedUp');
     if (isTaken(file)) throw new UsageError(`${file} already exists`, 'choose another file name');
 
@@ -28,7 +32,7 @@ export const backup = defineCommand({
 
     // The parts are collected beside the file, because /tmp may be in memory and the lab's disk may be full.
     await removeLeftovers(file);
-    await using scratch = await mkdtempDisposable(scratchPrefix(file)).catch(naming(dirname(file)));
+    using scratch = await temporaryFolder(scratchPrefix(file)).catch(naming(dirname(file)));
     await saveSnapshot(lab, join(scratch.path, SNAPSHOT));
     await backUpData(lab, join(scratch.path, DATA), flags.partial);
     await writeBackup(file, {

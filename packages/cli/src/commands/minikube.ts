@@ -106,7 +106,7 @@ const HANDLERS: Handlers<CommandName> = {
     for (const { folder } of labs) {
       const lab = await openLab(folder.name);
       await unpause(lab);
-      await stopLab(lab);
+      await stopLab(lab, report.warn);
       report.info(`The cluster "${profileOf(lab.plan)}" is stopped`);
     }
   },

@@ -1,10 +1,11 @@
 import { type OpenLab, openLab, requireMembers } from '@kubelab/lab';
 import { listNames, MEMBER_KINDS, type MemberKind, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { mountedProject } from '@kubelab/lab/self';
+import { openIdleLab } from '../cluster/hold-lab.ts';
 import { defineCommand, toggle } from '../command.ts';
 import { restartMembers } from '../operations/restart.ts';
 import { memberNames } from '../suggestions.ts';
-import { tell, terminalReporter } from '../terminal.ts';
+import { tell, terminalReporter, warn } from '../terminal.ts';
 
 /** The names of programs, with the kind of member that runs them. */
 const PROGRAMS: Readonly<Record<string, MemberKind>> = {
@@ -27,7 +28,7 @@ export const restart = defineCommand({
   words: [1, Infinity],
   suggest: [memberNames, ...MEMBER_KINDS],
   async run({ flags, words }) {
-    const lab = await openLab(flags.name);
+    const lab = await openIdleLab(flags.name, warn);
     const members = [...new Set(words.flatMap((word) => membersNamed(lab, word)))];
     await restartMembers(lab, members, terminalReporter());
     tell(`${listNames(members.map(({ name }) => name))} restarted`);

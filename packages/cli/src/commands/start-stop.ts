@@ -1,7 +1,8 @@
-import { openLab, requireMembers } from '@kubelab/lab';
+import { requireMembers } from '@kubelab/lab';
 import { listNames } from '@kubelab/lab/plan';
 import { expiryProblem } from '../cluster/certificate-expiry.ts';
 import { awaitFinisher } from '../cluster/finisher.ts';
+import { openIdleLab } from '../cluster/hold-lab.ts';
 import { defineCommand } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
 import { startAndAwait } from '../operations/restart.ts';
@@ -18,7 +19,7 @@ export const start = defineCommand({
   words: [0, Infinity],
   suggest: [memberNames],
   async run({ flags, words }) {
-    const lab = await openLab(flags.name);
+    const lab = await openIdleLab(flags.name, warn);
     if (words.length === 0) {
       const started = await startLab(lab, terminalReporter());
       if (started.lab.plan.isForLessons) (await import('../learn/lesson-lab.ts')).resumeTutor(started.lab);
@@ -41,14 +42,14 @@ export const stop = defineCommand({
   words: [0, Infinity],
   suggest: [memberNames],
   async run({ flags, words }) {
-    const lab = await openLab(flags.name);
-    await awaitFinisher(lab.folder, warn);
+    const lab = await openIdleLab(flags.name, warn);
     if (words.length === 0) {
-      await stopLab(lab);
+      await stopLab(lab, warn);
       tell(`lab "${lab.plan.name}" stopped; run "kubelab start${nameFlag(lab.plan)}" to start it again`);
       return;
     }
     const members = requireMembers(lab.plan, words);
+    await awaitFinisher(lab.folder, warn);
     await stopMembers(lab, members);
     tell(`${listNames(members.map(({ name }) => name))} stopped`);
   },

@@ -5,7 +5,7 @@ import { pathExists } from '@kubelab/component-base/path-exists';
 import { someOf } from '@kubelab/inspect/plain-text';
 import { LabFolder, openCompose, openForRemoval, type OpenLab } from '@kubelab/lab';
 import { probeDocker, removeImages, removeObjects } from '@kubelab/lab/docker';
-import { otherClaims, withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
+import { otherClaims, takeWorkLock, withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
 import { requireManagedMembers } from '@kubelab/lab/plan';
 import { stopProxy, stopPublisher } from '@kubelab/lab/processes';
 import { removeScratch } from '../backup/scratch.ts';
@@ -32,15 +32,16 @@ export type Removal =
     }
   | { readonly found: 'leftovers' | 'nothing' };
 
-/** Stops a lab and deletes it with all its data. Succeeds if there is no such lab. */
+/** Stops a lab and deletes it with all its data, after any running save or reset. Succeeds if there is no such lab. */
 export function downLab(options: DownOptions, report: Reporter): Promise<Removal> {
   const { name, images = false } = options;
   const folder = new LabFolder(name);
   const onWait = (pid: number) =>
     report.warn(`Waiting for process ${pid}, which is already removing lab "${name}"`);
   return withRemovalLock(folder.path, onWait, async () => {
+    await using _lock = await takeWorkLock(folder, report.warn, 'removing');
     const lab = await openForRemoval(name);
-    return lab === undefined ? removeLeftovers(folder, images) : remove(lab, options, report);
+    return lab === undefined ? await removeLeftovers(folder, images) : await remove(lab, options, report);
   });
 }
 

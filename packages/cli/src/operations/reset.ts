@@ -3,7 +3,8 @@ import { migrateFiles, type OpenLab, openLab, readMigrated } from '@kubelab/lab'
 import { describeLab, hasIngressOff, runsInPods } from '@kubelab/lab/plan';
 import { FIRST_READY, labSite, resetLab, takeTurn, type UndoOptions } from '@kubelab/lab/saves';
 import { adminClient } from '../cluster/clients.ts';
-import { awaitFinisher, startIfInterrupted } from '../cluster/finisher.ts';
+import { startIfInterrupted } from '../cluster/finisher.ts';
+import { holdLab } from '../cluster/hold-lab.ts';
 import { isInstalledKey, withInstalledObjects } from '../cluster/installed-objects.ts';
 import type { Reporter } from '../reporter.ts';
 import { WAITING } from './saves.ts';
@@ -31,14 +32,14 @@ export async function resetToSave(name: string, options: ResetOptions, { warn }:
       'the save name is empty',
       `to return to the initial state, run "kubelab reset ${FIRST_READY}"`,
     );
-  const opened = await openLab(name);
+  await using held = await holdLab(await openLab(name), 'resetting', warn);
+  const opened = held.lab;
   const { saves } = labSite(opened);
-  await awaitFinisher(opened.folder, warn);
   await using _turn = await takeTurn(saves.path, () => warn(WAITING));
   const save = await saves.read(options.save);
   // A reset starts a stopped lab, so it migrates it as `start` does.
   await readMigrated(opened.folder);
-  // Open the lab again, because another reset may have changed the plan in the meantime.
+  // Open the lab again, because the migration may have changed the plan.
   const lab = await openLab(name);
   await migrateFiles(lab);
   options.onStart?.();

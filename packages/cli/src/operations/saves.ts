@@ -1,6 +1,6 @@
 import type { OpenLab } from '@kubelab/lab';
 import { labSite, type Save, SaveFolder, saveLab, takeTurn } from '@kubelab/lab/saves';
-import { awaitFinisher } from '../cluster/finisher.ts';
+import { holdLab } from '../cluster/hold-lab.ts';
 import type { Reporter } from '../reporter.ts';
 
 export const WAITING = 'waiting for another save or reset of this lab';
@@ -12,12 +12,13 @@ export async function createSave(
   { warn }: Reporter,
   isPartial = false,
 ): Promise<Save> {
-  await awaitFinisher(lab.folder, warn);
-  return saveLab(labSite(lab), name, { onWait: () => warn(WAITING), isPartial });
+  await using held = await holdLab(lab, 'saving', warn);
+  return await saveLab(labSite(held.lab), name, { onWait: () => warn(WAITING), isPartial });
 }
 
-export async function deleteSave({ folder }: OpenLab, name: string, { warn }: Reporter): Promise<void> {
-  const saves = new SaveFolder(folder.images);
+export async function deleteSave(lab: OpenLab, name: string, { warn }: Reporter): Promise<void> {
+  await using held = await holdLab(lab, 'changing', warn);
+  const saves = new SaveFolder(held.lab.folder.images);
   await using _turn = await takeTurn(saves.path, () => warn(WAITING));
   await saves.delete(name);
 }

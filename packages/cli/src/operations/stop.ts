@@ -1,12 +1,18 @@
 import { inTurns, logFault, markDown, type OpenLab } from '@kubelab/lab';
 import { requireOwnContainers } from '@kubelab/lab/docker';
-import { flushLab } from '@kubelab/lab/folder';
+import { flushLab, takeWorkLock } from '@kubelab/lab/folder';
 import type { MemberPlan } from '@kubelab/lab/plan';
 import { stopPublisher } from '@kubelab/lab/processes';
 import { endPodsOf, stopContainersOf } from '../cluster/end-pods.ts';
+import { awaitFinisher } from '../cluster/finisher.ts';
+import { reopen } from '../cluster/hold-lab.ts';
 
 /** Stops all members and keeps their data. Containers stop gracefully first, and their pods do not fail. */
-export async function stopLab(lab: OpenLab): Promise<void> {
+export async function stopLab(opened: OpenLab, tell: (line: string) => void): Promise<void> {
+  await using _lock = await takeWorkLock(opened.folder, tell, 'stopping');
+  await awaitFinisher(opened.folder, tell);
+  const lab = await reopen(opened);
+
   await logFault(lab.folder.images, 'stop', lab.plan.members, () => stopProcesses(lab));
   await markDown(lab, lab.plan.members);
   await flushLab(lab);

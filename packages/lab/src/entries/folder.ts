@@ -17,7 +17,7 @@ export {
 } from '../folder/engine-config.ts';
 export { EXACT } from '../drivers/volume-archive.ts';
 export { flushLab } from '../drivers/flush.ts';
-export { takeCreationLock, withRemovalLock } from '../folder/locks.ts';
+export { awaitWork, takeCreationLock, takeWorkLock, withRemovalLock, type Work } from '../folder/locks.ts';
 export { readProxyFiles, recordedMarks, recordMarks, writeNodeFiles } from '../folder/node-files.ts';
 export { giveToOwnerOf } from '../folder/owners.ts';
 export {

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { takeCreationLock, withRemovalLock } from './locks.ts';
+import { awaitWork, takeCreationLock, takeWorkLock, withRemovalLock } from './locks.ts';
 
 test('concurrent attempts to remove the same lab run one at a time, even if one of them fails', async () => {
   const folder = `/labs/${randomUUID()}`;
@@ -65,4 +65,18 @@ test('LOCK-1 creating a lab waits until a removal of the same lab has finished',
     },
   );
   await using _lock = await creation;
+});
+
+test('LOCK-2 a command waits for a running reset, and says so', async () => {
+  const lab = { name: 'x', path: `/labs/${randomUUID()}` };
+  assert.equal(await awaitWork(lab, assert.fail), false);
+  const reset = await takeWorkLock(lab, assert.fail, 'resetting');
+
+  const told = Promise.withResolvers<string>();
+  const waiting = awaitWork(lab, told.resolve);
+  assert.equal(await told.promise, `Waiting for process ${process.pid}, which is resetting lab "x"`);
+  assert.equal(await Promise.race([waiting, delay(400, 'waits')]), 'waits');
+
+  await reset[Symbol.asyncDispose]();
+  assert.equal(await waiting, true);
 });

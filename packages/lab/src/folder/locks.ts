@@ -6,7 +6,21 @@ import { expecting, harmless, ifMissing, naming } from '@kubelab/component-base/
 import { startTimeOf } from '../processes/start-time.ts';
 import { claimsPathOf } from './claims.ts';
 
-type Activity = 'creating' | 'removing' | BriefActivity;
+/** What the holder of a lock is doing to the lab, as the commands that wait for it report it. */
+export type Work = 'starting' | 'stopping' | 'saving' | 'backing up' | 'resetting' | 'changing' | 'removing';
+
+interface Holder {
+  readonly pid: number;
+  readonly work: string;
+}
+
+interface Lab {
+  readonly name: string;
+  readonly path: string;
+}
+
+type Tell = (line: string) => void;
+type Activity = 'creating' | 'working' | 'removing' | BriefActivity;
 type BriefActivity = 'writing-state' | 'migrating' | 'starting-supervisor' | 'changing-containers';
 
 /** Commands continue without a lock after these errors, so that a lab can be removed from a full disk. */
@@ -21,7 +35,7 @@ export async function withRemovalLock<T>(
   onWait: (pid: number) => void,
   remove: () => Promise<T>,
 ): Promise<T> {
-  await using _lock = await takeLock(folder, 'removing', onWait);
+  await using _lock = await takeLock(folder, 'removing', ({ pid }) => onWait(pid));
   return await remove();
 }
 
@@ -29,14 +43,35 @@ export async function withRemovalLock<T>(
  * LOCK-1: waits until no other process is creating, extending or removing this lab. Take this lock before you check whether the lab exists.
  */
 export async function takeCreationLock(
-  { name, path }: { readonly name: string; readonly path: string },
-  tell: (line: string) => void,
+  lab: Lab,
+  tell: Tell,
+  work: Work = 'starting',
 ): Promise<AsyncDisposable> {
-  const waiting = (what: string) => (pid: number) =>
-    tell(`Waiting for process ${pid}, which is ${what} lab "${name}"`);
-  const lock = await takeLock(path, 'creating', waiting('starting'));
-  await withRemovalLock(path, waiting('removing'), () => Promise.resolve());
+  const lock = await takeLock(lab.path, 'creating', reportWait(lab, tell), work);
+  await using _removal = await takeLock(lab.path, 'removing', reportWait(lab, tell));
   return lock;
+}
+
+/**
+ * LOCK-2: a save, backup, reset, stop or removal of a lab waits for the others. Take this lock after the creation
+ * or removal lock.
+ */
+export function takeWorkLock(lab: Lab, tell: Tell, work: Work): Promise<AsyncDisposable> {
+  return takeLock(lab.path, 'working', reportWait(lab, tell), work);
+}
+
+/** Waits until no process holds the lock of `takeWorkLock`. Returns true if one did. */
+export async function awaitWork(lab: Lab, tell: Tell): Promise<boolean> {
+  const prefix = await claimsPathOf(resolve(lab.path)).catch(ifUnwritable);
+  const holder = prefix === undefined ? undefined : await otherHolder(prefix, '', 'working');
+  if (holder === undefined) return false;
+
+  await using _lock = await takeWorkLock(lab, tell, 'changing');
+  return true;
+}
+
+function reportWait({ name }: Lab, tell: Tell): (holder: Holder) => void {
+  return ({ pid, work }) => tell(`Waiting for process ${pid}, which is ${work} lab "${name}"`);
 }
 
 /** Takes the lab's lock for this activity, and waits silently while another command holds it. */
@@ -51,13 +86,14 @@ export function takeBriefLock(folder: string, activity: BriefActivity): Promise<
 async function takeLock(
   folder: string,
   activity: Activity,
-  onWait: (pid: number) => void,
+  onWait: (holder: Holder) => void,
+  work: string = activity,
 ): Promise<AsyncDisposable> {
   const prefix = await claimsPathOf(resolve(folder)).catch(ifUnwritable);
   if (prefix === undefined) return { [Symbol.asyncDispose]: () => Promise.resolve() };
   const own = `${prefix}.${randomUUID()}.${activity}`;
   const release = () => rm(own, { force: true });
-  const identity = `${process.pid}\n${await startTimeOf(process.pid)}`;
+  const identity = `${process.pid}\n${await startTimeOf(process.pid)}\n${work}`;
   for (let attempt = 0; ; attempt++) {
     await writeFile(`${own}.new`, identity)
       .catch(naming(own))
@@ -74,14 +110,14 @@ async function takeLock(
   }
 }
 
-async function otherHolder(prefix: string, own: string, activity: Activity): Promise<number | undefined> {
+async function otherHolder(prefix: string, own: string, activity: Activity): Promise<Holder | undefined> {
   for (const name of await readdir(dirname(prefix))) {
     const path = join(dirname(prefix), name);
     if (path === own || !name.startsWith(basename(prefix)) || !name.endsWith(`.${activity}`)) continue;
     const text = await readFile(path, 'utf8').catch(naming(path)).catch(ifMissing);
     if (text === undefined) continue;
-    const [pid, start] = text.split('\n');
-    if (start !== undefined && start === (await startTimeOf(Number(pid)))) return Number(pid);
+    const [pid, start, work = activity] = text.split('\n');
+    if (start !== undefined && start === (await startTimeOf(Number(pid)))) return { pid: Number(pid), work };
     await rm(path, { force: true }).catch(harmless('a stale lock has no effect'));
   }
   return undefined;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { cpSync, rmSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, realpath, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -124,6 +125,21 @@ test('RESET-3 the lock on the saves folder is acquired after its holder releases
   const second = await takeTurn(path, () => void (endingOfFirst = first[Symbol.asyncDispose]()));
   assert.ok(endingOfFirst !== undefined, 'the second has waited');
   await second[Symbol.asyncDispose]();
+});
+
+test('RESET-3 a save that has lost the lock fails, and leaves the files and the lock of the new holder', async (t) => {
+  const folder = await newFolder(t);
+  const [lock, others] = [join(folder.path, '.lock'), randomUUID()];
+  {
+    await using _turn = await takeTurn(folder.path);
+    const saving = folder.write(facts('YQ=='), async (own) => {
+      await writeFile(lock, '7 another-container');
+      await rename(own, join(folder.path, others));
+      return { volumes: {} };
+    });
+    await assert.rejects(saving, /suspended for too long, and another save or reset has run/);
+  }
+  assert.deepEqual((await readdir(folder.path)).toSorted(), ['.lock', others]);
 });
 
 test('the data of a save with a corrupt JSON file is kept when other saves are written or deleted', async (t) => {

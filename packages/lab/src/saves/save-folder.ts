@@ -12,6 +12,7 @@ import { removeTree } from '@kubelab/component-base/remove-tree';
 import { isNodeName } from '../core/node-names.ts';
 import type { NodeSettings } from '../core/settings.ts';
 import { isSystemError } from '../files.ts';
+import { requireTurnKept } from '../lock.ts';
 import { archiveOf } from './claim-files.ts';
 import { type DataCopy, FOLDER_ARCHIVE, type SavedFolder } from './copy-data.ts';
 import { isDataPath } from './core/data-folders.ts';
@@ -170,6 +171,7 @@ export class SaveFolder {
       const save = { ...head, ...facts, objectCount: objects.size, bytes, ...copy, data, checksums };
       await writeFile(join(folder, 'save'), JSON.stringify(save), privately);
       await syncFiles([folder, ...(await readdir(folder)).map((file) => join(folder, file))]);
+      await requireTurnKept(this.path);
       await renameDurably(join(folder, 'save'), this.#fileOf(save.name)); // SAVE-1
       return save;
     } finally {
@@ -189,6 +191,7 @@ export class SaveFolder {
 
   /** Renames a save. An existing save with the new name is overwritten. */
   async rename(from: string, to: string): Promise<void> {
+    await requireTurnKept(this.path);
     const replaced = await this.#dataNamed(to);
     await renameDurably(this.#fileOf(from), this.#fileOf(to));
     await this.#sweep(replaced);
@@ -250,6 +253,8 @@ export class SaveFolder {
    * way to tell which folder that save uses. In that case, only the folders in `known` are removed.
    */
   async #sweep(...known: readonly unknown[]): Promise<void> {
+    // The folder without a save may be the one that the lock's new holder is writing.
+    await requireTurnKept(this.path);
     const used = new Set<unknown>();
     for (const name of await this.names()) used.add(await this.#dataNamed(name));
     for (const data of await readdir(this.path))

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { errorMessage, expecting, ifMissing } from '@kubelab/component-base';
 import { syncFolder } from '@kubelab/component-base/durable-files';
 import { isSystemError } from '../files.ts';
+import { requireTurnKept } from '../lock.ts';
 import { uncopiedIn } from './copy-data.ts';
 import { losesWork } from './core/differences.ts';
 import type { Objects } from './core/objects.ts';
@@ -82,6 +83,7 @@ export async function withUndo<T>(
       `${whyKept}, so the save "${BEFORE_RESET}" is kept. The current state is saved as "${undo}".`,
     );
 
+  await requireTurnKept(saves.path);
   const successor = isUndoing ? (unfinished ?? undo ?? '') : '';
   // If the disk is full, the marker file is created but stays empty. Its existence is enough to keep the undo save
   // from being overwritten.
@@ -93,6 +95,7 @@ export async function withUndo<T>(
     if (undo !== undefined) options?.tell(`The reset failed. The state before it is saved as "${undo}".`);
     throw error;
   });
+  await requireTurnKept(saves.path);
   await rm(mark, { force: true });
   await syncFolder(saves.path);
   if (!(await saves.names()).includes(successor)) return { ...outcome, undo };
