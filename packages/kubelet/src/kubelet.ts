@@ -14,6 +14,7 @@ import { manifestHeaders, watchManifests } from './manifests/manifest-source.ts'
 import { MirrorPods } from './manifests/mirror-pods.ts';
 import { NodeNetwork } from './network/node-network.ts';
 import { EvictionManager } from './node/eviction-manager.ts';
+import { FrozenPods } from './node/frozen-pods.ts';
 import { GarbageCollector } from './node/garbage-collector.ts';
 import { type ShutdownPeriods, shutDown } from './node/graceful-shutdown.ts';
 import { stopForLab } from './node/lab-stop.ts';
@@ -101,7 +102,7 @@ export function createKubelet(options: KubeletOptions): Kubelet {
     statuses,
   });
 
-  // Eviction and garbage collection, which hollow nodes do not need.
+  // Eviction, garbage collection and thawing, which hollow nodes do not need.
   const caretakers = runtime.isHollow ? [] : createCaretakers(context, reporter, volumes);
 
   async function run(signal: AbortSignal, onJoined?: () => void): Promise<void> {
@@ -172,5 +173,7 @@ export function createKubelet(options: KubeletOptions): Kubelet {
 function createCaretakers(context: KubeletContext, reporter: NodeReporter, volumes: VolumeManager) {
   const garbage = new GarbageCollector({ ...context, reporter });
   const evictions = new EvictionManager({ ...context, reporter, volumes, garbage });
-  return [evictions, garbage, context.logFiles];
+  const { cgroupRoot } = context.facts;
+  const frozen = cgroupRoot === undefined ? [] : [new FrozenPods(context, cgroupRoot)];
+  return [evictions, garbage, context.logFiles, ...frozen];
 }

@@ -41,6 +41,17 @@ export function setFrozen(name: string, frozen: boolean): boolean {
   return true;
 }
 
+/** Thaws the cgroup and each one below it, such as those of the pods that a save has frozen. */
+export function thawAll(name: string): void {
+  try {
+    if (!setFrozen(name, false)) return;
+    for (const entry of readdirSync(join(ROOT, isUnified() ? '' : 'freezer', name), { withFileTypes: true }))
+      if (entry.isDirectory()) thawAll(join(name, entry.name));
+  } catch (error) {
+    if (!hasCode(error, 'ENOENT', 'ENODEV', 'EROFS', 'EACCES')) throw error;
+  }
+}
+
 /** Removes the cgroup with everything below it, except groups that still contain processes. */
 export function removeCgroup(name: string): void {
   for (const folder of cgroupFolders(name)) removeTree(folder);

@@ -3,7 +3,7 @@ import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { attempt, expecting, harmless } from '@kubelab/component-base';
 import { hasCode } from '../files.ts';
 import { inEnglish } from '../run.ts';
-import { setFrozen } from './cgroups.ts';
+import { setFrozen, thawAll } from './cgroups.ts';
 import { recordPids } from './leftovers.ts';
 import type { ProcessSpec, RunningProcess } from './process-manager.ts';
 
@@ -46,9 +46,9 @@ export function spawnProcess(
     // Ignore send errors. Sending can only fail if the process has exited, and the `ended` promise already reports that.
     send: (message) => void (child.connected && child.send(message, () => undefined)),
     signal(signal) {
-      // A frozen process does not die when it is killed, so it is thawed first.
-      if (signal === 'SIGKILL' && cgroup !== undefined) setFrozen(cgroup, false);
       send(signal);
+      // With cgroup v1, a frozen process does not die until it is thawed.
+      if (signal === 'SIGKILL' && cgroup !== undefined) thawAll(cgroup);
     },
     pause: () => freeze('SIGSTOP'),
     resume: () => freeze('SIGCONT'),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -34,6 +34,7 @@ async function fakeCgroups(t: TestContext, hierarchy: string, file: string) {
   }
   return {
     root,
+    paths,
     states: () => Promise.all(paths.map(async (path) => (await readFile(path, 'utf8')).trim())),
   };
 }
@@ -61,11 +62,47 @@ test('the processes of frozen pods can be killed instead of resumed', { skip }, 
   assert.deepEqual(await exit, [null, 'SIGKILL']);
 });
 
-test('pods are thawed if the process that froze them is killed', { skip }, async (t) => {
+test('FREEZE-1 pods are thawed if the process that froze them is killed', { skip }, async (t) => {
   const { root, states } = await fakeCgroups(t, '', 'cgroup.freeze');
   const script = `import { freezePods } from ${JSON.stringify(import.meta.resolve('./freeze-pods.ts'))};
     await freezePods(...${JSON.stringify([PLACE, UIDS, { cgroups: root }])});
     process.kill(process.pid, 'SIGKILL');`;
   assert.equal(spawnSync(process.execPath, ['--input-type=module', '--eval', script]).signal, 'SIGKILL');
   await eventually('the pods are thawed', async () => (await states()).join() === '0,0,untouched,untouched');
+});
+
+test('FREEZE-1 a freeze is renewed while it is held', { skip }, async (t) => {
+  const { root, paths } = await fakeCgroups(t, '', 'cgroup.freeze');
+  const [file = ''] = paths;
+  await using _frozen = await freezePods(PLACE, UIDS, { cgroups: root });
+
+  await utimes(file, 0, 0);
+  await eventually('the file is touched', async () => (await stat(file)).mtimeMs > 0);
+});
+
+test('a freeze that the kubelet has ended is an error, and the other pods are thawed', {
+  skip,
+}, async (t) => {
+  const { root, paths, states } = await fakeCgroups(t, '', 'cgroup.freeze');
+  const frozen = await freezePods(PLACE, UIDS, { cgroups: root });
+  await writeFile(paths[0] ?? '', '0');
+
+  await assert.rejects(async () => frozen[Symbol.asyncDispose](), /pods on node-1 did not stay frozen/);
+  assert.deepEqual(await states(), ['0', '0', 'untouched', 'untouched']);
+  await frozen[Symbol.asyncDispose]();
+});
+
+test('a freeze is requested again while the cgroup has not settled', { skip }, async (t) => {
+  const { root, paths } = await fakeCgroups(t, '', 'cgroup.freeze');
+  const [file = ''] = paths;
+  const events = join(dirname(file), 'cgroup.events');
+  await writeFile(events, 'frozen 0\n');
+  const freezing = freezePods(PLACE, UIDS, { cgroups: root });
+
+  for (const request of ['first', 'second']) {
+    await eventually(`the ${request} request`, async () => (await readFile(file, 'utf8')) === '1\n');
+    await writeFile(file, '');
+  }
+  await writeFile(events, 'frozen 1\n');
+  await using _frozen = await freezing;
 });

@@ -74,6 +74,22 @@ suite('explaining why a pod is not running', () => {
     return answers(words[0], /^$/);
   };
 
+  test('names a frozen pod, until it is thawed or the event is old', async () => {
+    await run('cold');
+    const facts = factsOf('cold');
+    const event = (reason: string, agoMs: number): Event => ({
+      ...must(facts.events[0]),
+      type: reason === 'Frozen' ? 'Warning' : 'Normal',
+      reason,
+      count: 2,
+      lastTimestamp: new Date(facts.nowMs - agoMs).toISOString(),
+    });
+
+    assert.match(textOf({ ...facts, events: [event('Frozen', 5000)] }), /^frozen: Pod cold is frozen/);
+    assert.equal(textOf({ ...facts, events: [event('Thawed', 0), event('Frozen', 5000)] }), '');
+    assert.equal(textOf({ ...facts, events: [event('Frozen', 70_000)] }), '');
+  });
+
   test('names the missing image, ConfigMap key or Secret that blocks a container, and suggests a fix', async () => {
     await node.client.create(ConfigMap, { metadata: { name: 'few', namespace: 'default' }, data: {} });
     const env = [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'few', key: 'a' } } }];

@@ -198,8 +198,8 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
   if (phase === 'Succeeded')
     return because('completed', `${title(facts)} has completed.`, ['phase Succeeded'], `Read ${logs}.`);
   if (pod.spec.nodeName === undefined) return whyUnscheduled(facts, awaited);
-  const silent = phase === 'Failed' ? undefined : whyNodeIsSilent(facts);
-  if (silent !== undefined) return silent;
+  const halted = phase === 'Failed' ? undefined : (whyNodeIsSilent(facts) ?? whyFrozen(facts));
+  if (halted !== undefined) return halted;
   const all = statusesOf(pod);
   const unready = all.filter(({ ready }) => !ready).map((status) => whyContainer(facts, status));
   // In a pod that is never restarted, it is normal for a container to have exited successfully.
@@ -257,6 +257,20 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
   return { ...clear, notes };
 }
 
+/** The kubelet repeats its event twice in this time while a pod is frozen. */
+const FROZEN_EVENT_MS = 60_000;
+
+function whyFrozen(facts: Known<Pod>): Explanation | undefined {
+  const event = findEvent(facts, ['Frozen', 'Thawed']);
+  if (event?.reason !== 'Frozen' || facts.nowMs - timeOf(event) > FROZEN_EVENT_MS) return undefined;
+  return because(
+    'frozen',
+    `${title(facts)} is frozen, because a save, backup or reset is copying its volumes.`,
+    [eventText(event)],
+    'Wait for that command. If it was killed or suspended, the kubelet thaws the pod within 15 s.',
+  );
+}
+
 /** Explains a pod in which some containers have completed. It stays NotReady, and a Job does not count it as finished. */
 function whyUnfinished(facts: Known<Pod>, all: readonly ContainerStatus[]): Explanation {
   const own = facts.object.status?.containerStatuses ?? all;
@@ -292,7 +306,8 @@ function repeatedWarnings(facts: Known<Pod>, all: readonly ContainerStatus[]): E
     const beganLater =
       event.reason === 'Unhealthy' &&
       all.every((each) => !(runMsOf(each, Date.parse(firstTimestamp)) < START_MS));
-    return type === 'Warning' && count > 1 && isRecent && (timeOf(event) > readyMs + 1000 || beganLater);
+    const isRepeated = type === 'Warning' && count > 1 && event.reason !== 'Frozen';
+    return isRepeated && isRecent && (timeOf(event) > readyMs + 1000 || beganLater);
   });
   if (current === undefined) return [];
   const isProbe = current.reason === 'Unhealthy';

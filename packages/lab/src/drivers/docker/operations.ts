@@ -1,11 +1,15 @@
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ifMissing } from '@kubelab/component-base/errors';
+import { harmless, ifMissing } from '@kubelab/component-base/errors';
+import { pathExists } from '@kubelab/component-base/path-exists';
+import { isNodeName } from '../../core/node-names.ts';
 import type { MemberPlan } from '../../core/plan.ts';
 import type { MemberState } from '../driver.ts';
 import { inspectContainer } from './container-files.ts';
 import { docker } from './engine.ts';
 import { LABELS, runHelper } from './objects.ts';
+
+const FREEZER = '/sys/fs/cgroup/freezer';
 
 export interface OperatedContainer {
   readonly id: string;
@@ -23,10 +27,19 @@ export async function operateContainer(
     throw new Error(`${member} is not running`);
   if (state === 'paused' && operation !== 'pause') await docker('unpause', id);
   if (operation === 'pause' && state === 'running') await docker('pause', id);
+  if ((operation === 'stop' || operation === 'kill') && isRunning && isNodeName(member)) await thawPods(id);
   if (operation === 'stop') await docker('stop', id);
   if (operation === 'kill' && isRunning) await docker('kill', id);
   // `docker kill` only works on running containers. Use `docker stop` for a restarting container, which also prevents further restarts.
   if (operation === 'kill' && state === 'restarting') await docker('stop', '--time', '0', id);
+}
+
+/** With cgroup v1, a node's container could never exit if a save had frozen one of its pods. */
+async function thawPods(container: string): Promise<void> {
+  if (!pathExists(FREEZER)) return;
+  const script = `find "$0" -type d -path '*/kubepods/*pod*' -prune |
+    while read -r pod; do echo THAWED >"$pod/freezer.state"; done`;
+  await docker('exec', container, 'sh', '-c', script, FREEZER).catch(harmless('a broken node must stop too'));
 }
 
 /** The nftables rules that isolate a node. Its pods can still reach each other, but no traffic enters or leaves the node. */
