@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Diagnosis } from '@kubelab/inspect/why';
 import { fullUsage, usage } from './commands/index.ts';
 import { insteadInCompose, isAvailable } from './compose-commands.ts';
-import { withFullDisk } from './status/full-disk.ts';
+import { withLabProblem } from './status/lab-problem.ts';
 import { asCalled } from './terminal.ts';
 
 process.env.KUBELAB_COMPOSE_FOLDER = '/project';
@@ -33,7 +33,12 @@ test("under Compose, messages name commands and paths as they are in the user's 
 test('under Compose, "why" names a command that works for a full disk', () => {
   const next = 'Run `kubelab evict web -n shop`.';
   const found = { outcome: 'problem', summary: 'The pod is Pending.' } as Diagnosis;
-  const { explanation } = withFullDisk(found, { cause: 'disk-full', answer: '', evidence: [], next });
+  const { explanation } = withLabProblem(found, 'disk', {
+    cause: 'disk-full',
+    answer: '',
+    evidence: [],
+    next,
+  });
   assert.equal(explanation?.next, 'Run `docker compose run --rm kubelab evict web -n shop`.');
 });
 

@@ -43,13 +43,18 @@ import { boardOf } from '../cluster/question-board.ts';
 import { reachOf } from '../cluster/service-reach.ts';
 import { defineCommand, toggle } from '../command.ts';
 import { CAN_I_FLAGS, isCanI, whyCanI } from '../forbidden/can-i.ts';
-import { explainFullDisk, withFullDisk } from '../status/full-disk.ts';
+import { etcdStatuses } from '../status/etcd-status.ts';
+import { explainFullDisk } from '../status/full-disk.ts';
+import { explainFullEtcd } from '../status/full-etcd.ts';
+import { withLabProblem } from '../status/lab-problem.ts';
 import { withWatches } from '../status/watch-text.ts';
 import { checkWatches } from '../status/watches.ts';
 import { forCompose } from '../terminal.ts';
 
 /** The pod that represents a member shows the member's state a little later. */
 const MEMBER_POD = { lagMs: 4000, pollMs: 500 };
+/** A paused etcd member delays the answer by this much. */
+const ETCD_MS = 3000;
 
 const OUTPUTS: Readonly<Record<string, (diagnosis: Diagnosis | Scan, table?: PlacementTable) => string>> = {
   text: (diagnosis, table) =>
@@ -107,8 +112,11 @@ export const why = defineCommand({
     const read = readerOf(client, lab);
     const watches = checkWatches(lab);
     const disk = explainFullDisk(lab).catch(harmless('"kubelab status" reports the error'));
+    const etcd = etcdStatuses(lab, ETCD_MS)
+      .then((statuses) => explainFullEtcd(lab, statuses))
+      .catch(harmless('"kubelab status" reports the error'));
     const print = async (found: Diagnosis, table?: PlacementTable, reach: readonly string[] = []) => {
-      const diagnosis = withFullDisk(found, await disk);
+      const diagnosis = withLabProblem(withLabProblem(found, 'etcd', await etcd), 'disk', await disk);
       const output = withReach(render(diagnosis, table), render === OUTPUTS['json'], reach);
       // A scan has the failing watches among its problems.
       process.stdout.write(

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { errorMessage, harmless } from '@kubelab/component-base';
 import { shellQuote } from '@kubelab/component-base/shell-quote';
-import type { Diagnosis, Explanation, Scan } from '@kubelab/inspect/why';
+import type { Explanation } from '@kubelab/inspect/why';
 import type { OpenLab } from '@kubelab/lab';
 import {
   type DiskUser,
@@ -13,8 +13,8 @@ import {
   largestFile,
 } from '@kubelab/lab/full-disk';
 import { SaveFolder } from '@kubelab/lab/saves';
-import { counted, nameFlag } from '../core/text.ts';
-import { forCompose } from '../terminal.ts';
+import { nameFlag } from '../core/text.ts';
+import { asParagraph } from './lab-problem.ts';
 
 const USERS_SHOWN = 3;
 /** A lab that has less than this share of the disk is not what fills it. */
@@ -58,43 +58,7 @@ export async function fullDisk(lab: OpenLab): Promise<string | undefined> {
   if (found === undefined) return undefined;
 
   const largest = found.evidence.length === 0 ? [] : [`Largest: ${found.evidence[0]}.`];
-  return [found.answer, ...largest, found.next.replaceAll('`', '"')].join(' ');
-}
-
-/** Puts a full disk before the other problems, which it may have caused. */
-export function withFullDisk(diagnosis: Diagnosis | Scan, disk: Explanation | undefined): Diagnosis | Scan {
-  if (disk === undefined) return diagnosis;
-
-  const explanation = { ...disk, next: forCompose(disk.next), changes: [] };
-  if (!('problems' in diagnosis)) {
-    if (diagnosis.outcome === 'healthy')
-      return { ...diagnosis, details: [...diagnosis.details, `note: ${disk.answer} ${explanation.next}`] };
-    const evidence = [...disk.evidence, diagnosis.summary];
-    return {
-      ...diagnosis,
-      outcome: 'problem',
-      summary: disk.answer,
-      explanation: { ...explanation, evidence },
-    };
-  }
-
-  const subject = {
-    group: '',
-    version: '',
-    resource: '',
-    kind: 'Component',
-    namespace: undefined,
-    name: 'disk',
-  };
-  // Leases expire because etcd rejects their renewal.
-  const { effects = [], others = [] } = Object.groupBy(diagnosis.problems, (each) =>
-    each.explanation.cause === 'lease' ? 'effects' : 'others',
-  );
-  const affected = effects.flatMap((each) => [each.subject, ...each.affected]);
-  const problems = [{ subject, explanation, affected }, ...others];
-  const place = diagnosis.namespace === undefined ? 'the cluster' : `namespace ${diagnosis.namespace}`;
-  const summary = `Found ${counted(problems.length, 'problem')} in ${place}.`;
-  return { ...diagnosis, outcome: 'problem', summary, details: [], explanation, problems };
+  return asParagraph(found, ...largest);
 }
 
 type SaveNames = ReadonlyMap<string, string>;

@@ -5,21 +5,21 @@ import { type LongerGracePeriod, longerGracePeriods } from '@kubelab/api/grace-p
 import { errorMessage } from '@kubelab/component-base';
 import type { MemberState, OpenLab } from '@kubelab/lab';
 import { upstreamLeaders } from '@kubelab/lab/api';
-import { gatewayAccess } from '@kubelab/lab/folder';
 import {
   describeLab,
   describeMember,
-  fromHost,
   hasKindObjects,
   type LabPlan,
   type MemberKind,
   membersOf,
 } from '@kubelab/lab/plan';
-import { StoreGateway } from '@kubelab/lab/saves';
 import { expiryProblem } from '../cluster/certificate-expiry.ts';
 import { adminClient } from '../cluster/clients.ts';
 import { type CrashLoop, crashLoops } from './crash-loops.ts';
+import { etcdStatuses } from './etcd-status.ts';
 import { fullDisk } from './full-disk.ts';
+import { explainFullEtcd, NO_SPACE_ALARM } from './full-etcd.ts';
+import { asParagraph } from './lab-problem.ts';
 import { checkWatches, type WatchFields, watchFields } from './watches.ts';
 
 /** The format of `kubelab status --json`, which scripts depend on. */
@@ -27,7 +27,7 @@ export interface LabStatus extends WatchFields {
   readonly name: string;
   readonly driver: string;
   readonly members: readonly MemberReport[];
-  /** A full disk, expiring certificates, and the errors that etcd members report. Only present if there are any. */
+  /** A full disk or etcd, expiring certificates, and the errors that etcd members report. Only present if there are any. */
   readonly problems?: readonly string[];
   /** Only present while a busy machine makes the cluster wait longer before it marks a node as NotReady. */
   readonly longerGracePeriods?: readonly LongerGracePeriod[];
@@ -70,16 +70,6 @@ export interface LabView {
 }
 
 type Role = Pick<MemberReport, 'role' | 'term' | 'index'>;
-
-/** A member's status from etcd's JSON gateway, which encodes numbers as strings and omits zero values. */
-interface EtcdStatus {
-  readonly header: { readonly member_id: string };
-  readonly leader?: string;
-  readonly raftTerm?: string;
-  readonly raftIndex?: string;
-  readonly isLearner?: boolean;
-  readonly errors?: readonly string[];
-}
 
 const STATUS_MS = 5000;
 /** With a majority available, an election finishes within this time. */
@@ -138,20 +128,18 @@ export async function gatherView(lab: OpenLab, check = checkWatches): Promise<La
 
 /** Asks each etcd member for its role, and adds the errors that it reports to `problems`. */
 async function storeRoles(lab: OpenLab, problems: string[]): Promise<Map<string, Role>> {
-  using client = new StoreGateway(await gatewayAccess(lab));
+  const statuses = await etcdStatuses(lab, STATUS_MS);
+  const full = explainFullEtcd(lab, statuses);
+  if (full !== undefined) problems.push(asParagraph(full));
+
   const roles = new Map<string, Role>();
-  const ask = async (name: string, endpoint: string) => {
-    const status = await client.askMember<EtcdStatus>(endpoint, 'maintenance/status', {}, STATUS_MS);
-    problems.push(...(status.errors ?? []).map((error) => `${name}: ${error.trim()}`));
+  for (const [name, status] of statuses) {
+    const errors = (status.errors ?? []).filter((error) => !error.includes(NO_SPACE_ALARM));
+    problems.push(...errors.map((error) => `${name}: ${error.trim()}`));
     const leads = status.leader === status.header.member_id;
     const role = status.isLearner === true ? 'learner' : leads ? 'leader' : 'follower';
     roles.set(name, { role, term: Number(status.raftTerm ?? 0), index: Number(status.raftIndex ?? 0) });
-  };
-  const members = membersOf(lab.plan, 'etcd');
-  // A member that does not respond is shown without a role.
-  await Promise.allSettled(
-    members.map((etcd) => ask(etcd.name, `https://${fromHost(lab.plan, etcd, 'client')}`)),
-  );
+  }
   return roles;
 }
 
