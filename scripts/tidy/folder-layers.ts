@@ -37,7 +37,15 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     ['index.ts'],
   ],
   cli: [
-    ['core', 'disk-errors.ts', 'reporter.ts', 'suggestions.ts', 'compose-commands.ts', 'this-command.ts'],
+    [
+      'core',
+      'disk-errors.ts',
+      'removed-at-end.ts',
+      'reporter.ts',
+      'suggestions.ts',
+      'compose-commands.ts',
+      'this-command.ts',
+    ],
     [
       'archive-file.ts',
       'lab-remover.ts',
@@ -81,19 +89,11 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
   ],
   lab: [
     // The plan, and helpers
-    [
-      'core',
-      'connect.ts',
-      'files.ts',
-      'lock.ts',
-      'main-file.ts',
-      'request.ts',
-      'tools.ts',
-      'umask.ts',
-      'version.ts',
-    ],
+    ['core', 'connect.ts', 'files.ts', 'main-file.ts', 'request.ts', 'tools.ts', 'umask.ts', 'version.ts'],
     ['fault-log.ts', 'migrations', 'run.ts', 'self.ts'],
-    ['images', 'iptables.ts', 'processes'],
+    ['iptables.ts', 'processes'],
+    ['lock.ts'],
+    ['images'],
     // A lab's files, and what runs its members
     ['folder'],
     ['drivers'],
