@@ -570,6 +570,5 @@ spec:
     await lab.ok(['down'], { timeoutMs: 120_000 });
     assert.deepEqual(await labTraces(lab.name), []);
     assert.ok(!existsSync(lab.folder));
-    assert.equal(await readFile('/proc/sys/net/ipv4/ip_forward', 'utf8'), '1\n');
   });
 });

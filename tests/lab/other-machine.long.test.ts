@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
@@ -143,6 +143,8 @@ suite('a node on another machine that runs containers', { skip: unavailable(), t
       Promise.all(urls.map(async (url) => (await execute('env', [...from, ...wget, url])).code === 0));
     const neighbour = ['nsenter', `--net=/run/netns/${MACHINE}`];
     await ip(`-n ${MACHINE} route add ${subnet} via ${HERE}`);
+    // Forward the neighbour's packets, as a machine with Docker does.
+    await writeFile(`/proc/sys/net/ipv4/conf/${CABLE}/forwarding`, '1');
     await eventually('this machine reaches both', async () => (await reaches()).every(Boolean), 60_000);
     assert.deepEqual(await reaches(...neighbour), [false, false]);
     // Add an exception to the lab's firewall rules. The same requests then succeed, which proves that those rules blocked them.

@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
+import { chainNames } from '../../packages/lab/src/drivers/netns/firewall-rules.ts';
 import { execute, must } from './lab.ts';
 
 /** Lists everything that a lab has left behind on this machine: processes, namespaces, interfaces, rules, cgroups and mounts. */
@@ -11,7 +12,8 @@ export async function labTraces(name: string): Promise<string[]> {
   const mark = new RegExp(`kubelab[-_]${name.replaceAll('-', '[-_]')}\\b`);
   await find('namespace', 'ip', ['netns', 'list'], mark);
   await find('rule', 'nft', ['list', 'tables'], mark);
-  await find('rule', 'iptables', ['-S'], mark);
+  const chain = new RegExp(chainNames({ name, memberCidr: '' }).inbound);
+  await find('rule', 'iptables', ['-S'], chain);
   for (const [pid, words] of await processes()) {
     if (words.includes(`/${name}/members/`) || words.includes(`--name=${name}`))
       traces.push(`process ${pid}: ${words.slice(0, 400)}`);

@@ -1,7 +1,7 @@
 import type { Surroundings, Timer } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 
-export type StopTask = () => void;
+export type StopTask = () => unknown;
 
 /** Background tasks start after this delay, so that they do not compete for CPU while the lab's components start. */
 const DELAY_MS = 1000;

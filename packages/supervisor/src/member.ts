@@ -44,18 +44,19 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     const marks = task('markNodes', 'could not start syncing node labels and taints');
     const links = task('connectMachines', 'could not connect nodes on other machines');
     const routes = task('keepRoutes', 'could not add host routes to pods and Services');
+    const forwarding = task('forwardTraffic', "could not let the host forward the lab's traffic");
     const logs = task('limitLogs', 'could not start rotating the logs');
     let publisher: Publisher | undefined;
     const services = new BackgroundTask({ clock, log }, 'could not publish Services', async () => {
       publisher = await (await import('./publisher/for-lab.ts')).publishLab(folder, { clock, log });
       return publisher && (() => publisher?.stop());
     });
-    const background = [control, stopwatch, pods, marks, links, routes, logs, services];
+    const background = [control, stopwatch, pods, marks, links, routes, forwarding, logs, services];
     for (const each of background) onStop(() => each.stop());
     for (const each of [control, stopwatch, pods, marks, logs]) each.startLater();
     if (plan.listen !== undefined) links.startLater();
     const { hasBridge, hasControlPlane } = describeLab(plan);
-    if (hasBridge && hasControlPlane) routes.startLater();
+    if (hasBridge && hasControlPlane) for (const each of [routes, forwarding]) each.startLater();
     if (publishingOf(plan) !== 'none') services.startLater();
 
     // 4. Serve requests from the command line.

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ApiClient, readTlsFiles } from '@kubelab/lab/api';
 import { recordedMarks } from '@kubelab/lab/folder';
-import { applyLinks, keepHostRoutes } from '@kubelab/lab/netns';
+import { applyLinks, keepForwarding, keepHostRoutes } from '@kubelab/lab/netns';
 import { describeLab, fromHost, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { rotateLogs } from '@kubelab/lab/processes';
 import type { StopTask } from './background-task.ts';
@@ -80,6 +80,12 @@ export async function keepRoutes({ folder, manager, clock, log }: KeptMembers): 
     !existsSync(folder.cutFile(name)) &&
     manager.list().some((process) => process.name === name && process.state === 'running');
   return keepHostRoutes({ clock, log }, async () => (await folder.read())?.plan, isUp);
+}
+
+/** Lets the host forward the lab's traffic to other machines. */
+export async function forwardTraffic({ folder, clock, log }: KeptMembers): Promise<StopTask | undefined> {
+  const plan = (await folder.read())?.plan;
+  return plan && keepForwarding({ clock, log }, plan);
 }
 
 /** Limits the size of every log in the lab's folder, including the supervisor's own. */

@@ -183,5 +183,6 @@ async function firewallFacts(): Promise<FirewallFacts> {
   return {
     active: [...(hasUfw ? ['ufw'] : []), ...(hasFirewalld ? ['firewalld'] : [])],
     forward: await ask('iptables', '-S', 'FORWARD'),
+    isForwarding: /^[1-9]/.test(await readText('/proc/sys/net/ipv4/ip_forward')),
   };
 }

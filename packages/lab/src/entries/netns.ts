@@ -1,4 +1,5 @@
 /** The network namespaces, links and routes of the `netns` driver. */
+export { keepForwarding } from '../drivers/netns/forwarding.ts';
 export { keepHostRoutes } from '../drivers/netns/host-routes.ts';
 export { type NetnsProbe, probeNetns, tryNode } from '../drivers/netns/probe.ts';
 export { applyLinks, ifNoLink } from '../drivers/netns/links.ts';

@@ -21,7 +21,8 @@ interface Lab {
 
 type Tell = (line: string) => void;
 type Activity = 'creating' | 'working' | 'removing' | BriefActivity;
-type BriefActivity = 'writing-state' | 'migrating' | 'starting-supervisor' | 'changing-containers';
+type BriefActivity =
+  'writing-state' | 'migrating' | 'starting-supervisor' | 'changing-containers' | 'forwarding';
 
 /** Commands continue without a lock after these errors, so that a lab can be removed from a full disk. */
 const ifUnwritable = expecting('ENOSPC', 'EDQUOT', 'EROFS', 'EACCES');

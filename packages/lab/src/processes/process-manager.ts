@@ -6,7 +6,8 @@ export interface ProcessSpec {
   readonly args: readonly string[];
   /** The name that `ps` and `pidof` show in place of the command. */
   readonly argv0?: string | undefined;
-  readonly env?: Readonly<Record<string, string>> | undefined;
+  /** Changes to the inherited environment. A variable whose value is undefined is removed. */
+  readonly env?: Readonly<Record<string, string | undefined>> | undefined;
   /** stdout and stderr are appended to this file. If there is none, they are inherited. */
   readonly logFile?: string | undefined;
   /**

@@ -100,6 +100,8 @@ export interface FirewallFacts {
   readonly active: readonly string[];
   /** The output of `iptables -S FORWARD`. Only available when running as root. */
   readonly forward?: string | undefined;
+  /** True if `net.ipv4.ip_forward` is on. */
+  readonly isForwarding?: boolean | undefined;
 }
 
 /** The kernel modules that nodes use. The kernel loads them on demand. */

@@ -348,6 +348,21 @@ const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>,
     /ufw; FORWARD policy DROP/,
   ],
   [
+    'forwarding that nothing filters or needs is noted',
+    machine(failing(STOPPED), UBUNTU, {
+      netns: { ok: true },
+      firewall: { active: [], forward: '-P FORWARD ACCEPT\n', isForwarding: true },
+    }),
+    { engine: 'note', firewall: 'note' },
+    /ip_forward=0/,
+  ],
+  [
+    'forwarding is fine if an engine needs it',
+    ubuntu({ firewall: { active: [], forward: '-P FORWARD ACCEPT\n', isForwarding: true } }),
+    {},
+    /FORWARD policy ACCEPT/,
+  ],
+  [
     'DROP is wrong without them',
     ubuntu({ firewall: { active: [], forward: '-P FORWARD DROP\n' } }),
     { firewall: 'wrong' },

@@ -46,8 +46,20 @@ export function firewall(facts: Facts, driver: DriverCapabilities): Verdict | un
   const policy = /^-P FORWARD (\w+)/m.exec(forward)?.[1];
   const programs = active.length === 0 ? 'neither ufw nor firewalld' : active.join(' and ');
   const found = `${programs}; ${policy === undefined ? 'the FORWARD policy is unknown' : `FORWARD policy ${policy}`}`;
-  // The firewall only matters for a rootful container engine. The netns driver adds its own firewall rules, and a rootless engine has its
-  // own network namespace.
+  // A rule that is not a lab's, or an engine, suggests that forwarding is on for a reason.
+  const isUnfiltered = policy === 'ACCEPT' && active.length === 0 && !/^-A (?!.*kubelab)/im.test(forward);
+  if (facts.firewall.isForwarding === true && isUnfiltered && engine.state !== 'running') {
+    return {
+      level: 'note',
+      found,
+      problem:
+        'IP forwarding is on, which kubelab 0.8.0 may have caused, so this machine can route between its networks',
+      mend: 'labs do not need it; unless another program does, run "sudo sysctl -w net.ipv4.ip_forward=0"',
+    };
+  }
+
+  // Otherwise the firewall only matters for a rootful container engine. The netns driver adds its own
+  // firewall rules, and a rootless engine has its own network namespace.
   if (!driver.needsEngine || engine.state !== 'running' || isRootless(facts, driver)) return fine(found);
   // Docker and ufw set the policy to DROP. podman's own nftables table cannot override it. With its iptables
   // backend, podman adds rules to this chain, but only when the first container starts.

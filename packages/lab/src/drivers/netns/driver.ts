@@ -16,6 +16,8 @@ import { DOCKER_SOCKET, type DriverLab, type MemberStatus } from '../driver.ts';
 import { ProcessDriver } from '../process-driver.ts';
 import { moveManifestAway, type OnNode, prepareHosts, refuseToCutPod, staticPodLog } from '../static-pods.ts';
 import type { NodeAccess } from '../volume-archive.ts';
+import { withheldVariables } from './environment.ts';
+import { releaseForwarding } from './forwarding.ts';
 import { addHostRules, removeHostRules } from './host-firewall.ts';
 import { ensureLink, ifNoLink, type LinkEnd } from './links.ts';
 import {
@@ -76,6 +78,12 @@ export class NetnsDriver extends ProcessDriver {
     if (member.host === undefined) return super.kill(lab, member);
     await moveManifestAway(lab, member, await this.#onHost(lab, member));
     await this.#signal(lab, member, 'SIGKILL');
+  }
+
+  override async stopAll(lab: DriverLab): Promise<void> {
+    await super.stopAll(lab);
+    // The supervisor does this when it exits, unless it was killed.
+    if (lab.plan.joined === undefined) await releaseForwarding(lab.plan);
   }
 
   override pause(lab: DriverLab, member: MemberPlan): Promise<void> {
@@ -203,8 +211,10 @@ export class NetnsDriver extends ProcessDriver {
     const pid = (await this.status(lab)).get(node.name)?.pid;
     if (pid === undefined) throw new Error(`${node.name} is not running`);
     const namespaces = ['--mount', '--uts', '--ipc', '--net', '--pid'];
-    // The node does not have the user's folder for temporary files.
-    const withDefaults = ['sh', '-c', 'umask 022 && unset TMPDIR && exec "$@"', 'sh'];
+    // The node does not have the user's folder for temporary files. Variables are removed by name, because
+    // `env -i` would need the values of the others as arguments, which all users can read.
+    const unset = ['TMPDIR', ...withheldVariables()].flatMap((name) => ['-u', name]);
+    const withDefaults = ['sh', '-c', 'umask 022 && exec "$@"', 'sh', 'env', ...unset];
     return [...withDefaults, 'nsenter', '--target', await firstProcess(pid), ...namespaces, '--', ...args];
   }
 

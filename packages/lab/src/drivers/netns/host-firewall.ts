@@ -2,15 +2,31 @@
  * Adds and removes a lab's firewall rules on the host, using nftables or else iptables. If neither is available, the lab runs without
  * rules.
  */
-import type { LabPlan } from '../../core/plan.ts';
-import { findFilterTool, findNatTool, iptablesVariants } from '../../iptables.ts';
-import { failingWith, NOT_INSTALLED, run, tryRun } from '../../run.ts';
-import { enableForwarding } from './forwarding.ts';
-import { forwardRules, hostRules, iptablesHostRules, NFT_TRIAL, networkNames } from './network.ts';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { expecting } from '@kubelab/component-base/errors';
+import { pathExists } from '@kubelab/component-base/path-exists';
+import { balancerOf, hostAddress, type LabPlan } from '../../core/plan.ts';
+import { changeChains, findNatTool, ifNoRule, iptablesVariants, listRules } from '../../iptables.ts';
+import { run, tryRun } from '../../run.ts';
+import {
+  acceptChains,
+  chainNames,
+  componentPorts,
+  earlierRules,
+  hostRules,
+  inboundChain,
+  iptablesPrograms,
+  masqueradeRule,
+  NFT_TRIAL,
+  type OpenPort,
+} from './firewall-rules.ts';
+import { firewalldPorts, joinTrustedZone, leaveTrustedZone } from './firewalld.ts';
+import { networkNames } from './network.ts';
 
 export async function addHostRules(plan: LabPlan): Promise<void> {
-  await enableForwarding();
-  const hasNftables = await run(['nft', '-f', '-'], hostRules(plan)).then(
+  const [ports, ofFirewalld] = await Promise.all([portsToOpen(plan), firewalldPorts()]);
+  const hasNftables = await run(['nft', '-f', '-'], hostRules(plan, ofFirewalld?.concat(ports))).then(
     () => true,
     async (error: unknown) => {
       // If even the trial fails, nftables is unusable, and iptables is used instead.
@@ -18,68 +34,67 @@ export async function addHostRules(plan: LabPlan): Promise<void> {
       return false;
     },
   );
-  // Add the lab's interface to firewalld's trusted zone, because other rules cannot override firewalld's rules.
-  // If it cannot report its state, it is missing or stopped, or would not accept the change either.
-  if ((await tryRun(['firewall-cmd', '--state'])) !== undefined)
-    await run(['firewall-cmd', '--zone=trusted', `--add-interface=${networkNames(plan).uplink}`]);
-  const lacksIptables = plan.gaps?.some(({ feature }) => feature === 'iptables') === true;
-  const iptables = await findFilterTool();
-  if (iptables !== undefined) {
-    for (const rule of forwardRules(plan))
-      await ensureRule(iptables, rule)
-        .catch(() => {
-          // The kernel may lack the comment module. Any other problem also fails the second attempt.
-          return ensureRule(iptables, withoutComment(rule));
-        })
-        .catch((error: unknown) => {
-          if (!lacksIptables) throw error;
-        });
-  }
-  if (hasNftables || lacksIptables) return;
-  for (const { program, script, hooks } of iptablesHostRules(plan)) {
-    const tool = await findNatTool(program);
+  // Without nftables, firewalld uses iptables too, where the rules below take effect.
+  if (hasNftables && ofFirewalld !== undefined) await joinTrustedZone(networkNames(plan).uplink);
+  if (!hasNftables && plan.gaps?.some(({ feature }) => feature === 'iptables')) return;
+
+  for (const { program, cidr } of iptablesPrograms(plan)) {
+    await acceptTraffic(plan, program, ports);
+
+    const tool = hasNftables ? undefined : await findNatTool(program);
     if (tool === undefined) continue;
-    await run([`${tool}-restore`, '--wait', '--noflush'], script);
-    // Each rule is inserted at the top of its chain, so these hooks end up before the rules that accept the lab's traffic.
-    for (const hook of hooks) await ensureRule(tool, hook);
+    await changeChains(tool, await listRules(tool), { add: [inboundChain(plan, cidr)] });
+    if ((await run([tool, '--wait', '-C', ...masqueradeRule(cidr)]).catch(ifNoRule)) === undefined)
+      await run([tool, '--wait', '-I', ...masqueradeRule(cidr)]);
   }
 }
 
-const NO_SUCH_RULE = /No such file|does not exist|Bad rule|No chain\/target\/match/;
-/** The kernel or the tool lacks a feature, so the rule cannot have been added. */
-const UNSUPPORTED =
-  /not (supported|available|implemented)|Invalid argument|Couldn't (load|find)|need to insmod|incompatible|unknown option/i;
+/** Returns the components' ports, except those on which another program listens on all addresses. */
+async function portsToOpen(plan: LabPlan): Promise<OpenPort[]> {
+  // Nothing else uses this loopback address, so only a listener on all addresses can be in the way.
+  const unused = hostAddress(plan, 1).replace(/^\d+/, '127');
+  const isFree = async (port: number) => {
+    await using server = createServer();
+    return (
+      (await once(server.listen(port, unused), 'listening').catch(expecting('EADDRINUSE'))) !== undefined
+    );
+  };
 
-function remove(words: readonly string[]): Promise<string | undefined> {
-  return run(words).catch(failingWith(NO_SUCH_RULE, NOT_INSTALLED, UNSUPPORTED));
+  const all = componentPorts(plan);
+  const ownListener = plan.listen && balancerOf(plan).published.rest;
+  const taken = new Set<OpenPort['port']>();
+  for (const port of new Set(all.map((each) => Number(each.port))))
+    if (port !== ownListener && !(await isFree(port))) taken.add(port);
+  return all.filter(({ port }) => !taken.has(port));
+}
+
+async function acceptTraffic(plan: LabPlan, program: string, ports: readonly OpenPort[]): Promise<void> {
+  for (const tool of iptablesVariants(program)) {
+    const listed = await listRules(tool).catch(ifNoRule);
+    if (listed === undefined) continue;
+
+    const change = { add: acceptChains(plan, program, ports), rules: earlierRules(plan, listed) };
+    return changeChains(tool, listed, change).catch((error: unknown) => {
+      // A kernel with nftables may lack the modules of iptables. That only matters if iptables blocks something.
+      if (listed.some((rule) => / (DROP|REJECT)\b/.test(rule))) throw error;
+    });
+  }
 }
 
 export async function removeHostRules(plan: LabPlan): Promise<void> {
-  for (const family of ['ip', 'ip6'])
-    await remove(['nft', 'delete', 'table', family, networkNames(plan).table]);
+  const { table, uplink } = networkNames(plan);
+  // By now, another lab may have an interface with this name.
+  if (!pathExists(`/proc/sys/net/ipv4/conf/${uplink}`)) await leaveTrustedZone(uplink);
+  for (const family of ['ip', 'ip6']) await run(['nft', 'delete', 'table', family, table]).catch(ifNoRule);
+
   // The rules may have been added with either the default or the legacy iptables, so delete them from both.
-  for (const tool of iptablesVariants('iptables')) {
-    for (const rule of forwardRules(plan)) {
-      if ((await remove([tool, '--wait', '-D', ...rule])) === undefined)
-        await remove([tool, '--wait', '-D', ...withoutComment(rule)]);
-    }
-  }
-  for (const { program, chain, hooks } of iptablesHostRules(plan)) {
+  const names = chainNames(plan);
+  for (const { program, cidr } of iptablesPrograms(plan)) {
     for (const tool of iptablesVariants(program)) {
-      if ((await remove([tool, '--wait', '-F', chain])) === undefined) continue;
-      for (const hook of hooks) await remove([tool, '--wait', '-D', ...hook]);
-      await remove([tool, '--wait', '-X', chain]);
+      const listed = (await listRules(tool).catch(ifNoRule)) ?? [];
+      if (listed.includes(`-N ${names.inbound}`))
+        await run([tool, '--wait', '-D', ...masqueradeRule(cidr)]).catch(ifNoRule);
+      await changeChains(tool, listed, { remove: Object.values(names), rules: earlierRules(plan, listed) });
     }
   }
-}
-
-async function ensureRule(tool: string, rule: readonly string[]): Promise<void> {
-  // The check fails if the rule is missing. Any other problem also fails the insertion.
-  if ((await tryRun([tool, '--wait', '-C', ...rule])) === undefined)
-    await run([tool, '--wait', '-I', ...rule]);
-}
-
-/** Removes the comment from a rule, for kernels without the xt_comment module. */
-function withoutComment(rule: readonly string[]): string[] {
-  return rule.toSpliced(rule.indexOf('comment') - 1, 4);
 }

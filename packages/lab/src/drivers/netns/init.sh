@@ -25,9 +25,6 @@ unset KUBELAB_NAME_SERVER KUBELAB_HOST_NAMES
 
 . "$(dirname "$0")/own-files.sh"
 
-# Login sessions and systemd units set these variables to paths in the host's /run. Those paths do not exist on the node, so every runc exec
-# would fail.
-unset XDG_RUNTIME_DIR DBUS_SESSION_BUS_ADDRESS NOTIFY_SOCKET
 # Unset TMPDIR in a user namespace, where an overlay cannot write below folders whose owner is not mapped.
 [ -d "${TMPDIR:-}" ] && [ -z "$in_user_namespace" ] || unset TMPDIR
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { membersOf } from '../../core/plan.ts';
 import { type Allocator, planLab } from '../../core/planning.ts';
 import { routeNode } from './host-routes.ts';
-import { forwardRules, routeCommands } from './network.ts';
+import { routeCommands } from './network.ts';
 
 let port = 20_000;
 const next = () => port++;
@@ -16,19 +16,6 @@ const allocate: Allocator = {
 };
 const size = { nodes: 1, etcd: 1, apiservers: 1, nodeCpu: '4', nodeMemory: '4Gi' };
 const plan = planLab({ name: 'lab', driver: 'netns', timings: 'lab', ...size }, allocate);
-
-test("host firewall rules let nodes reach the API servers and the internet, and carry the lab's name", () => {
-  const rules = forwardRules(plan);
-  assert.deepEqual(
-    rules.map(([chain, direction]) => [chain, direction]),
-    [
-      ['INPUT', '-i'],
-      ['FORWARD', '-i'],
-      ['FORWARD', '-o'],
-    ],
-  );
-  assert.ok(rules.every((words) => words.includes('kubelab_lab')));
-});
 
 test('the host reaches pods and Services through a node, never through its default route', () => {
   const routes = routeCommands(plan, membersOf(plan, 'node')[0], 'replace').map((words) => words.join(' '));

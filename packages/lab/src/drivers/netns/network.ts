@@ -1,7 +1,6 @@
-import { createHash } from 'node:crypto';
 import { splitList } from '@kubelab/component-base/ip';
 import { hostedBy } from '../../core/control-plane-pods.ts';
-import { hasIpv6, memberAddresses, memberCidrIpv6, memberIpv6 } from '../../core/ip-family.ts';
+import { hasIpv6, memberAddresses, memberIpv6 } from '../../core/ip-family.ts';
 import { hostAddress, type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
 import { ROUTE_METRIC, unlessCovered } from '../other-routes.ts';
 
@@ -15,7 +14,7 @@ export interface NetworkNames {
   readonly switch: string;
   /** The name of the lab's network interface on the host. The name is limited to 15 characters. */
   readonly uplink: string;
-  /** The name of the lab's nftables table on the host. It is also used as the comment on the lab's iptables rules there. */
+  /** The name of the lab's nftables table on the host. */
   readonly table: string;
 }
 
@@ -35,13 +34,18 @@ export function nodeNamespace(plan: LabPlan, node: MemberPlan): string {
   return `kubelab-${machineName(plan)}-${node.name}`;
 }
 
+/** Returns the members whose addresses are on the lab's interface on the host. */
+export function membersOnHost({ members }: LabPlan): MemberPlan[] {
+  return members.filter(
+    ({ kind, address, host }) => kind !== 'node' && address !== undefined && host === undefined,
+  );
+}
+
 /** Returns the commands that create the bridge and connect the host to it. */
 export function uplinkCommands(plan: LabPlan): string[][] {
   const names = networkNames(plan);
   const gateway = hostAddress(plan, 1);
-  const addresses = plan.members.filter(
-    ({ kind, address, host }) => kind !== 'node' && address !== undefined && host === undefined,
-  );
+  const addresses = membersOnHost(plan);
   return [
     ['ip', 'netns', 'add', names.switch],
     ['ip', '-n', names.switch, 'link', 'add', 'lab0', 'type', 'bridge'],
@@ -107,95 +111,6 @@ export function portCommand(plan: LabPlan, node: MemberPlan, isJoined: boolean):
   return isJoined ? [...port, 'master', 'lab0'] : [...port, 'nomaster'];
 }
 
-/** The interfaces that carry local traffic, from this machine's processes, labs and containers. */
-const LOCAL_INTERFACES = ['lo', 'kubelab*', 'docker0', 'br-*'];
-
-/**
- * Returns the host's nftables rules. The rules let nodes reach external networks through the host, and stop other machines from connecting
- * to the lab's addresses. They do not affect `--listen`, published ports or connections from joined nodes, because those use the host's
- * addresses.
- *
- * The rules are in their own table, so that they can be removed completely. A packet that this table drops stays dropped, even if the
- * host's firewall accepts it.
- */
-export function hostRules(plan: LabPlan): string {
-  const { table, uplink } = networkNames(plan);
-  const rules = (family: 'ip' | 'ip6', cidr: string) => [
-    `table ${family} ${table}`,
-    `delete table ${family} ${table}`,
-    `table ${family} ${table} {`,
-    '  chain postrouting {',
-    '    type nat hook postrouting priority 100;',
-    `    ${family} saddr ${cidr} ${family} daddr != ${cidr} masquerade`,
-    '  }',
-    '  chain inbound {',
-    '    ct state established,related return',
-    // Allow connections to ports that the administrator has forwarded.
-    '    ct status dnat return',
-    ...LOCAL_INTERFACES.map((name) => `    iifname "${name}" return`),
-    '    drop',
-    '  }',
-    // Input is filtered too, because the registry and the control plane listen on host addresses, and Linux accepts packets for those
-    // addresses on any interface.
-    '  chain input {',
-    '    type filter hook input priority -150;',
-    `    ${family} daddr ${cidr} jump inbound`,
-    '  }',
-    // Clamps the TCP MSS to the route's MTU in both directions, because a tunnel silently drops larger packets.
-    '  chain forward {',
-    '    type filter hook forward priority -150;',
-    ...['saddr', 'daddr'].map(
-      (end) => `    ${family} ${end} ${cidr} tcp flags syn tcp option maxseg size set rt mtu`,
-    ),
-    `    oifname "${uplink}" jump inbound`,
-    '  }',
-    '}',
-    '',
-  ];
-  const six = hasIpv6(plan) ? rules('ip6', memberCidrIpv6(plan)) : [];
-  return [...rules('ip', plan.memberCidr), ...six].join('\n');
-}
-
-/** A minimal ruleset that tests for nftables support. If `hostRules` fails but this is accepted, the failure has another cause. */
-export const NFT_TRIAL =
-  'add table ip kubelab; add chain ip kubelab out { type nat hook postrouting priority 100; }; ' +
-  'add rule ip kubelab out ct status dnat masquerade';
-
-/**
- * Returns the firewall and masquerading rules of `hostRules` in iptables form. The result has a script that sets up the lab's own chain,
- * and the rules to add to the built-in chains.
- */
-export function iptablesHostRules(plan: LabPlan) {
-  const { table, uplink } = networkNames(plan);
-  // A chain's name has at most 28 characters.
-  const chain = `KUBELAB-${createHash('sha256').update(table).digest('hex').slice(0, 16)}`;
-  const inbound = [
-    '-m conntrack --ctstate ESTABLISHED,RELATED,DNAT -j RETURN',
-    ...LOCAL_INTERFACES.map((name) => `-i ${name.replace('*', '+')} -j RETURN`),
-    '-j DROP',
-  ];
-  const script = [
-    '*filter',
-    `:${chain} - [0:0]`,
-    ...inbound.map((rule) => `-A ${chain} ${rule}`),
-    'COMMIT\n',
-  ].join('\n');
-  const rules = (program: string, cidr: string) => ({
-    program,
-    chain,
-    script,
-    hooks: [
-      ['INPUT', '-d', cidr, '-j', chain],
-      ['FORWARD', '-o', uplink, '-j', chain],
-      ['POSTROUTING', '-t', 'nat', '-s', cidr, '!', '-d', cidr, '-j', 'MASQUERADE'],
-    ],
-  });
-  return [
-    rules('iptables', plan.memberCidr),
-    ...(hasIpv6(plan) ? [rules('ip6tables', memberCidrIpv6(plan))] : []),
-  ];
-}
-
 /**
  * Returns the commands that add host routes to the pod and Service CIDRs via `node`, so that this traffic does not take the default route.
  * If several labs use the same CIDRs, the first lab gets the traffic.
@@ -220,17 +135,6 @@ export function guardedRouteCommands(...args: Parameters<typeof routeCommands>):
     const [, , , cidr = ''] = words;
     return ['sh', '-ec', unlessCovered(cidr, Number(words.at(-1)), words.join(' '))];
   });
-}
-
-/** Returns iptables rules that accept the traffic that `hostRules` allows. Docker or a host firewall would otherwise drop it. */
-export function forwardRules(plan: LabPlan): string[][] {
-  const { uplink, table } = networkNames(plan);
-  const mark = ['-m', 'comment', '--comment', table, '-j', 'ACCEPT'];
-  return [
-    ['INPUT', '-i', uplink, ...mark],
-    ['FORWARD', '-i', uplink, ...mark],
-    ['FORWARD', '-o', uplink, ...mark],
-  ];
 }
 
 export function namespacesOf(plan: LabPlan): string[] {

@@ -7,6 +7,7 @@ import { machineName, type MemberPlan } from '../../core/plan.ts';
 import type { ProcessSpec } from '../../processes/process-manager.ts';
 import { kubelabCommand } from '../../self.ts';
 import type { DriverLab } from '../driver.ts';
+import { withheldVariables } from './environment.ts';
 import { nodeNamespace } from './network.ts';
 
 /** A marker file that `own-files.sh` creates on a node that has the shorter allowlist of lessons. */
@@ -52,6 +53,7 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
     command: 'unshare',
     args: [...start, entry.command, ...entry.args],
     env: {
+      ...Object.fromEntries(withheldVariables().map((name) => [name, undefined])),
       ...(hasOwnCgroups && { KUBELAB_OWN_CGROUPS: 'yes' }),
       KUBELAB_FOR_LESSONS: plan.isForLessons ? 'yes' : '',
       KUBELAB_HOST_NAMES: HOST_NAMES.join(' '),

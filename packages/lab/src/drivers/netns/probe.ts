@@ -13,8 +13,9 @@ import { isRunning } from '../../processes/start-time.ts';
 import { CommandError, run, tryRun } from '../../run.ts';
 import { missingTools } from '../../tools.ts';
 import type { Probe } from '../driver.ts';
+import { withheldVariables } from './environment.ts';
+import { NFT_TRIAL } from './firewall-rules.ts';
 import { forwardingGaps } from './forwarding.ts';
-import { NFT_TRIAL } from './network.ts';
 import { nodeEntry } from './node-spec.ts';
 
 const TOOLS = ['ip', 'unshare', 'nsenter', 'setpriv', 'dockerd', 'containerd', 'runc', 'docker'];
@@ -76,6 +77,7 @@ export async function tryNode(): Promise<NetnsProbe> {
     const script = fileURLToPath(new URL('probe.sh', import.meta.url));
     const words = [
       'env',
+      ...withheldVariables().flatMap((name) => ['-u', name]),
       'KUBELAB_CONTROLLERS=cpu memory',
       // A lesson's node gets fewer of the host's files, so it starts faster.
       'KUBELAB_FOR_LESSONS=yes',
