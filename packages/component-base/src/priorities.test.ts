@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { getPriority } from 'node:os';
 import { test } from 'node:test';
 
 /** Calls the functions named in `acts` in a child process, and returns the priority of each of its threads. */
@@ -23,7 +24,8 @@ const skip = process.platform !== 'linux' && 'needs Linux';
 test("quietWorkers sets nice 19 on V8's worker threads, and leaves other threads unchanged", { skip }, () => {
   const threads = prioritiesAfter('quietWorkers');
   assert.ok(threads.some(([name]) => name === 'node-V8Worker'));
-  for (const [name, priority] of threads) assert.equal(priority, name === 'node-V8Worker' ? 19 : 0, name);
+  for (const [name, priority] of threads)
+    assert.equal(priority, name === 'node-V8Worker' ? 19 : getPriority(), name);
 });
 
 test('stepBack lowers the CPU priority of all threads to nice 10', { skip }, () => {

@@ -17,7 +17,7 @@ import {
 import { createEventRecorder, createInformerFactory, TransportError } from '@kubelab/client';
 import { failing, FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
-import { FakeClock, takeInternalErrors } from '@kubelab/component-base/testing';
+import { FakeClock, startCpuTimer, takeInternalErrors } from '@kubelab/component-base/testing';
 import { profileConfigs } from './configuration.ts';
 import { buildProfile } from './profile.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
@@ -620,7 +620,7 @@ test('a pod is rescheduled when the provisioner removes the selected node from i
   stop.abort();
 });
 
-test('300 pods over 50 nodes are scheduled within a few seconds', async () => {
+test('300 pods over 50 nodes are scheduled in a few seconds of CPU time', async () => {
   const { clock, client, stop, run, bindings } = await setUp();
   client.seed(Namespace, { metadata: { name: 'default' }, spec: {} });
   for (let i = 0; i < 50; i++)
@@ -628,12 +628,12 @@ test('300 pods over 50 nodes are scheduled within a few seconds', async () => {
   for (let i = 0; i < 300; i++)
     client.seed(Pod, newPod(`p-${i}`, { cpu: '500m', memory: '256Mi', labels: { app: `a${i % 5}` } }));
   await clock.advance(0);
-  const startMs = performance.now();
+  const cpuMs = startCpuTimer();
   run();
   for (let i = 0; i < 1000 && bindings().length < 300; i++) await clock.advance(1);
-  const tookMs = performance.now() - startMs;
+  const tookMs = cpuMs();
   assert.equal(bindings().length, 300);
-  assert.ok(tookMs < 5000, `took ${Math.round(tookMs)} ms`);
+  assert.ok(tookMs < 5000, `took ${Math.round(tookMs)} ms of CPU time`);
   stop.abort();
 });
 

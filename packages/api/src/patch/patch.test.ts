@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { startCpuTimer } from '@kubelab/component-base/testing';
 import * as fc from 'fast-check';
 import { ApiError } from '../errors.ts';
 import { findResource } from '../scheme.ts';
@@ -307,11 +308,10 @@ describe('strategic merge patch', () => {
     const patch = {
       ports: ports.map(({ port }) => (port % 2 === 0 ? { port, $patch: 'delete' } : { port, name: 'x' })),
     };
-    const started = process.cpuUsage();
+    const cpuMs = startCpuTimer();
     const { ports: merged } = strategicMergePatch('ServiceSpec', { ports }, patch);
     assert.equal(merged.length, 50_000);
-    // Measure CPU time, because wall-clock time depends on the machine's load.
-    assert.ok(process.cpuUsage(started).user < 5_000_000);
+    assert.ok(cpuMs() < 5000);
   });
 
   test('applying a strategic merge patch twice gives the same result as applying it once', async () => {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
 import * as fc from 'fast-check';
 import { attempt } from '@kubelab/component-base';
-import { repetitions } from '@kubelab/component-base/testing';
+import { repetitions, startCpuTimer } from '@kubelab/component-base/testing';
 import { certificateOfDer, namesOfCertificate } from './certificate.ts';
 import { certificateRequestOfDer, certificateRequestOfPem } from './certificate-request.ts';
 import { isEmailAddress } from './email-address.ts';
@@ -137,11 +137,11 @@ suite('PEM', () => {
   });
 
   test('text with 60,000 unmatched PEM BEGIN or END lines is parsed in linear time', () => {
-    const startMs = performance.now();
+    const cpuMs = startCpuTimer();
     assert.deepEqual([...pemBlocks('-----BEGIN A-----\n'.repeat(60_000))], []);
     assert.deepEqual([...pemBlocks(`${'-----BEGIN A-----\n'.repeat(60_000)}-----END B-----`)], []);
     assert.deepEqual([...pemBlocks('\n-----END A-----'.repeat(60_000))], []);
-    assert.ok(performance.now() - startMs < 3000);
+    assert.ok(cpuMs() < 3000, `it took ${cpuMs()} ms of CPU time`);
   });
 });
 

@@ -1,3 +1,4 @@
+export { startCpuTimer } from './cpu-time.ts';
 export { eventually } from './eventually.ts';
 export { FakeClock, settle } from './fake-clock.ts';
 export { INTERNAL_ERRORS_FILE, takeInternalErrors } from './internal-errors.ts';

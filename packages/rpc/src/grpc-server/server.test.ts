@@ -194,14 +194,15 @@ test('a stopping server sends GOAWAY, gives calls a grace period, and then cance
   assert.deepEqual(events, ['put aborted']);
 });
 
-test('a server without calls stops immediately', async () => {
+test('a server without calls stops without waiting for any timer', { timeout: 60_000 }, async (t) => {
   const { server } = echoServer();
   const session = await connectRaw(`http://127.0.0.1:${await server.listen('127.0.0.1:0')}`);
   await rawCall(session, { path: RANGE });
-  const startMs = performance.now();
-  await server.stop(10_000);
-  assert.ok(performance.now() - startMs < 2000);
-  session.destroy();
+  t.after(() => session.destroy());
+
+  // The mocked timers never fire, so the test times out if the server waits for its grace period.
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  await assert.doesNotReject(server.stop(10_000));
 });
 
 test('a client that does not respond to pings is disconnected', async () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { startCpuTimer } from '@kubelab/component-base/testing';
 import { etcdServices } from '../etcd/index.ts';
 import { protoJson, readJson, ValueSplitter } from './index.ts';
 
@@ -31,11 +32,11 @@ suite('Go-compatible JSON parsing', () => {
 
   test('does not scan an incomplete value again for each chunk', () => {
     const splitter = new ValueSplitter();
-    const start = process.cpuUsage();
+    const cpuMs = startCpuTimer();
     splitter.push('["');
     for (let count = 0; count < 12_500; count++) splitter.push('a'.repeat(16));
     assert.equal(splitter.push('"]')[0]?.length, 200_004);
-    assert.ok(process.cpuUsage(start).user < 1_000_000, 'it took more than a second of CPU time');
+    assert.ok(cpuMs() < 1000, 'it took more than a second of CPU time');
   });
 
   // Error texts of Go's decoder, as the gateway of etcd 3.4 returns them.

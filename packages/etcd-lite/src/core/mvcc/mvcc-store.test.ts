@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type Random, seededRandom } from '@kubelab/component-base';
+import { startCpuTimer } from '@kubelab/component-base/testing';
 import type { EtcdError } from '../errors.ts';
 import { versionsByRevision } from './by-revision.ts';
 import { BEYOND_ALL_KEYS, type KeyRange } from './keys.ts';
@@ -133,9 +134,9 @@ describe('the MVCC store', () => {
       txn.commit();
     }
     store.compact(30_000);
-    const startMs = performance.now();
+    const cpuMs = startCpuTimer();
     while (store.sweep());
-    assert.ok(performance.now() - startMs < 2000, 'compaction is too slow');
+    assert.ok(cpuMs() < 2000, `compaction took ${cpuMs()} ms of CPU time`);
     assert.equal(store.changesSince(30_000).log.length, 30_002);
   });
 
