@@ -39,7 +39,7 @@ const FILE_MINUTES_MAX: Readonly<Record<Lane, number>> = {
 
 /** How many test processes run at once. Unit tests and long tests spend much of their time waiting, so more of them can run in parallel. */
 const JOBS: Readonly<Record<Lane, number>> = {
-  unit: availableParallelism() + 1,
+  unit: availableParallelism() + 2,
   smoke: 1,
   e2e: 2,
   long: 3,
@@ -177,7 +177,8 @@ writeFileSync(runList, JSON.stringify({ folder: images } satisfies Leftover));
 // Remove the listener limit, because each call to `run` adds listeners to the process and its stdout.
 for (const emitter of [process, process.stdout]) emitter.setMaxListeners(0);
 
-if (flags.lane === 'long') {
+// Bundled commands start several times faster. A run of unit tests alone is often too short to gain from that.
+if (flags.lane === 'long' || flags.lane === undefined) {
   const { bundleMembers } = await import('@kubelab/lab/processes');
   const { kubelabCommand } = await import('@kubelab/lab/self');
   await bundleMembers();

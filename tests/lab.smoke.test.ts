@@ -150,48 +150,54 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
 
   const editReplicas = (count: number) => editText(page, /^ {2}replicas: .*/m, `  replicas: ${count}`);
 
-  test("an invalid value in a Deployment is rejected, and the server's message points to its line", async () => {
-    await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
-    const text = await editReplicas(-1);
-    const line = text.split('\n').indexOf('  replicas: -1') + 1;
-    assert.ok(line > 0, text);
-    await page.click('text=Dry run');
-    const problem = await page.locator('.editor-problem').innerText();
-    assert.match(
-      problem,
-      new RegExp(`Line ${line}[\\s\\S]*spec.replicas: .*must be greater than or equal to 0`),
-    );
-    await editReplicas(5);
-    await page.click('text=Save');
-    await page.waitForSelector('text=Saved.');
-    await soon('five pods are left', async () => {
-      const list = await pods();
-      return list.filter(({ metadata }) => metadata.deletionTimestamp === undefined).length === 5;
-    });
-  });
+  longTest(
+    "an invalid value in a Deployment is rejected, and the server's message points to its line",
+    async () => {
+      await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
+      const text = await editReplicas(-1);
+      const line = text.split('\n').indexOf('  replicas: -1') + 1;
+      assert.ok(line > 0, text);
+      await page.click('text=Dry run');
+      const problem = await page.locator('.editor-problem').innerText();
+      assert.match(
+        problem,
+        new RegExp(`Line ${line}[\\s\\S]*spec.replicas: .*must be greater than or equal to 0`),
+      );
+      await editReplicas(5);
+      await page.click('text=Save');
+      await page.waitForSelector('text=Saved.');
+      await soon('five pods are left', async () => {
+        const list = await pods();
+        return list.filter(({ metadata }) => metadata.deletionTimestamp === undefined).length === 5;
+      });
+    },
+  );
 
-  test("the dashboard's YAML editor merges concurrent changes, and asks which value to keep on a conflict", async () => {
-    await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
-    await soon('the editor shows the current object', async () =>
-      (await editorText(page)).includes('  replicas: 5'),
-    );
-    await editReplicas(6);
-    await lab.kubectlOk(['annotate', 'deployment', 'web', 'team=night']);
-    await page.click('text=Dry run');
-    await page.waitForSelector('text=Dry run succeeded.');
-    await lab.kubectlOk(['scale', 'deployment', 'web', '--replicas=4']);
-    await page.click('text=Save');
-    const clash = await page.locator('.editor-clash').innerText();
-    assert.match(clash, /spec\.replicas was changed to 4; your value is 6/);
-    await page.click('text=Keep mine');
-    await page.waitForSelector('text=Saved.');
-    const { metadata, spec } = await lab.json<{
-      metadata: { annotations: Record<string, string> };
-      spec: { replicas: number };
-    }>(['get', 'deployment', 'web']);
-    assert.equal(spec.replicas, 6);
-    assert.equal(metadata.annotations.team, 'night');
-  });
+  longTest(
+    "the dashboard's YAML editor merges concurrent changes, and asks which value to keep on a conflict",
+    async () => {
+      await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
+      await soon('the editor shows the current object', async () =>
+        (await editorText(page)).includes('  replicas: 5'),
+      );
+      await editReplicas(6);
+      await lab.kubectlOk(['annotate', 'deployment', 'web', 'team=night']);
+      await page.click('text=Dry run');
+      await page.waitForSelector('text=Dry run succeeded.');
+      await lab.kubectlOk(['scale', 'deployment', 'web', '--replicas=4']);
+      await page.click('text=Save');
+      const clash = await page.locator('.editor-clash').innerText();
+      assert.match(clash, /spec\.replicas was changed to 4; your value is 6/);
+      await page.click('text=Keep mine');
+      await page.waitForSelector('text=Saved.');
+      const { metadata, spec } = await lab.json<{
+        metadata: { annotations: Record<string, string> };
+        spec: { replicas: number };
+      }>(['get', 'deployment', 'web']);
+      assert.equal(spec.replicas, 6);
+      assert.equal(metadata.annotations.team, 'night');
+    },
+  );
 
   test(
     'a terminal opens once its container runs, without violating the Content Security Policy',
@@ -216,7 +222,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     },
   );
 
-  test('logs are followed across a container restart', needsContainers, async () => {
+  longTest('logs are followed across a container restart', needsContainers, async () => {
     const script = 'echo "begins <b>bold</b>"; sleep 2; echo ends; sleep 1';
     const overrides = {
       spec: { containers: [{ name: 'talk', image: TEST_IMAGE, command: ['sh', '-c', script] }] },
@@ -230,66 +236,72 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await removeBarePod('talk');
   });
 
-  test("moving the dashboard's time slider back shows the same pods as a list request at that resourceVersion", async () => {
-    await go('#/board');
-    await page.waitForSelector('[data-node]');
-    const scaledMs = performance.now();
-    await lab.kubectlOk(['scale', 'deployment/web', '--replicas=1']);
-    const bar = page.getByLabel('Point in time');
-    const end = Number(await bar.getAttribute('max'));
-    // Go back to three seconds before the pods were deleted. The margin is needed because the time bar moves in whole seconds.
-    const secondsAgo = Math.ceil((performance.now() - scaledMs) / 1000) + 3;
-    await bar.fill(String(end - 1000 * secondsAgo));
-    const shown = await page.locator('.time-shown small').innerText();
-    const revision = /\d+/.exec(shown)?.[0] ?? '';
-    // List only the `default` namespace, because the board does not show the pods that stand in for the lab's components.
-    const path = `/api/v1/namespaces/default/pods?resourceVersion=${revision}&resourceVersionMatch=Exact`;
-    const { items } = JSON.parse(await lab.kubectlOk(['get', '--raw', path])) as { items: Pod[] };
-    assert.ok(items.length > 1, path);
-    await soon('the board equals the list', async () => {
-      const titles = await page
-        .locator('.cell:not(.is-gone)')
-        .evaluateAll((cells) => cells.map((cell) => cell.getAttribute('title')));
-      const names = titles.map((title) => title?.split('\n')[0] ?? '');
-      return sorted(names) === sorted(items.map(({ metadata }) => `default/${metadata.name}`));
-    });
-    await page.click('text=Live');
-  });
+  longTest(
+    "moving the dashboard's time slider back shows the same pods as a list request at that resourceVersion",
+    async () => {
+      await go('#/board');
+      await page.waitForSelector('[data-node]');
+      const scaledMs = performance.now();
+      await lab.kubectlOk(['scale', 'deployment/web', '--replicas=1']);
+      const bar = page.getByLabel('Point in time');
+      const end = Number(await bar.getAttribute('max'));
+      // Go back to three seconds before the pods were deleted. The margin is needed because the time bar moves in whole seconds.
+      const secondsAgo = Math.ceil((performance.now() - scaledMs) / 1000) + 3;
+      await bar.fill(String(end - 1000 * secondsAgo));
+      const shown = await page.locator('.time-shown small').innerText();
+      const revision = /\d+/.exec(shown)?.[0] ?? '';
+      // List only the `default` namespace, because the board does not show the pods that stand in for the lab's components.
+      const path = `/api/v1/namespaces/default/pods?resourceVersion=${revision}&resourceVersionMatch=Exact`;
+      const { items } = JSON.parse(await lab.kubectlOk(['get', '--raw', path])) as { items: Pod[] };
+      assert.ok(items.length > 1, path);
+      await soon('the board equals the list', async () => {
+        const titles = await page
+          .locator('.cell:not(.is-gone)')
+          .evaluateAll((cells) => cells.map((cell) => cell.getAttribute('title')));
+        const names = titles.map((title) => title?.split('\n')[0] ?? '');
+        return sorted(names) === sorted(items.map(({ metadata }) => `default/${metadata.name}`));
+      });
+      await page.click('text=Live');
+    },
+  );
 
-  test('the dashboard\'s "Save" button saves the cluster state, and "Go back here" restores an earlier state', async () => {
-    const uids = async () =>
-      sorted(
-        (await pods()).flatMap(({ metadata }) =>
-          metadata.deletionTimestamp === undefined ? metadata.uid : [],
-        ),
-      );
-    await soon('one pod is left', async () => (await pods()).length === 1);
-    const before = await uids();
-    const savedMs = Date.now();
-    await page.getByRole('button', { name: 'Save', exact: true }).click();
-    for (const [name, answer] of [
-      ['<b>No', 'invalid save name "<b>No"'],
-      ['by-page', 'Saved as by-page'],
-    ] as const) {
-      await page.getByLabel('Save all objects').fill(name);
-      await page.getByRole('button', { name: 'Create', exact: true }).click();
-      await page.getByText(answer).waitFor();
-    }
-    assert.match(await lab.ok(['saves']), /^by-page /m);
-    // Wait until four seconds have passed since the save. The dashboard's time bar needs this gap, because it moves in whole seconds and
-    // its times are only estimates, based on the nodes' Leases.
-    await delay(Math.max(0, savedMs + 4000 - Date.now()));
-    await lab.kubectlOk(['delete', 'deployment/web']);
-    await page.click('text=Live');
-    const bar = page.getByLabel('Point in time');
-    const secondsAgo = Math.round((Date.now() - savedMs) / 1000) - 2;
-    await bar.fill(String(Number(await bar.getAttribute('max')) - 1000 * secondsAgo));
-    await page.getByRole('button', { name: 'Go back here' }).click();
-    await page.getByText('Volume data can only be restored from a save').waitFor();
-    await page.getByRole('button', { name: 'Go back', exact: true }).click();
-    await page.getByText('Restored the objects to revision').waitFor();
-    assert.equal(await uids(), before);
-  });
+  longTest(
+    'the dashboard\'s "Save" button saves the cluster state, and "Go back here" restores an earlier state',
+    async () => {
+      const uids = async () =>
+        sorted(
+          (await pods()).flatMap(({ metadata }) =>
+            metadata.deletionTimestamp === undefined ? metadata.uid : [],
+          ),
+        );
+      await soon('one pod is left', async () => (await pods()).length === 1);
+      const before = await uids();
+      const savedMs = Date.now();
+      await page.getByRole('button', { name: 'Save', exact: true }).click();
+      for (const [name, answer] of [
+        ['<b>No', 'invalid save name "<b>No"'],
+        ['by-page', 'Saved as by-page'],
+      ] as const) {
+        await page.getByLabel('Save all objects').fill(name);
+        await page.getByRole('button', { name: 'Create', exact: true }).click();
+        await page.getByText(answer).waitFor();
+      }
+      assert.match(await lab.ok(['saves']), /^by-page /m);
+      // Wait until four seconds have passed since the save. The dashboard's time bar needs this gap, because it moves in whole seconds and
+      // its times are only estimates, based on the nodes' Leases.
+      await delay(Math.max(0, savedMs + 4000 - Date.now()));
+      await lab.kubectlOk(['delete', 'deployment/web']);
+      await page.click('text=Live');
+      const bar = page.getByLabel('Point in time');
+      const secondsAgo = Math.round((Date.now() - savedMs) / 1000) - 2;
+      await bar.fill(String(Number(await bar.getAttribute('max')) - 1000 * secondsAgo));
+      await page.getByRole('button', { name: 'Go back here' }).click();
+      await page.getByText('Volume data can only be restored from a save').waitFor();
+      await page.getByRole('button', { name: 'Go back', exact: true }).click();
+      await page.getByText('Restored the objects to revision').waitFor();
+      assert.equal(await uids(), before);
+    },
+  );
 
   test('a node that is cut off becomes NotReady, and recovers when it is reconnected', async (t) => {
     const stages = await lab.ok(['cut', 'node-2', '--watch']);

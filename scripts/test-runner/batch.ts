@@ -2,8 +2,20 @@
 import { relative } from 'node:path';
 import { after, before, suite } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { assertWithinBudget, cpuSeconds } from './cpu-budget.ts';
 
 const LINGER_MS = 5000;
+
+async function loadWithBudget(file: string): Promise<void> {
+  let testsStart = 0;
+  before(() => void (testsStart = cpuSeconds()));
+
+  const loadStart = cpuSeconds();
+  await import(pathToFileURL(file).href);
+  const loading = cpuSeconds() - loadStart;
+
+  after(() => assertWithinBudget(loading + cpuSeconds() - testsStart));
+}
 
 // Delay all tests until every file is loaded, because loading a file would disturb the timing of a running test.
 const loaded = Promise.withResolvers<void>();
@@ -11,7 +23,7 @@ before(() => loaded.promise);
 // Each file is a suite, so that its hooks apply only to its own tests, and its duration is reported.
 for (const file of process.argv.slice(2))
   await new Promise<void>((next) => {
-    suite(relative('.', file), () => import(pathToFileURL(file).href).finally(next));
+    suite(relative('.', file), () => loadWithBudget(file).finally(next));
   });
 
 // Force the process to exit, because a test that fails before closing its server would keep it alive. This hook runs after the test files'

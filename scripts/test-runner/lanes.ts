@@ -43,22 +43,27 @@ export function filesInShard(files: readonly string[], { index, count }: Shard):
   return files.filter((file) => byNeed.indexOf(file) % count === index - 1);
 }
 
-const BATCH_FILES_MAX = 40;
-/**
- * Matches test files that need their own process, because top-level `await` and changes to process state would
- * affect other files. Reading a variable with a default, such as a seed, changes nothing.
- */
-const NEEDS_OWN_PROCESS =
-  /^(\S.* )?await |process\.(env(?!\S+ \?\? )|chdir)|\bmock\.(timers|\w+\((process|globalThis|fs)\b)|memoryUsage/m;
+const BATCH_FILES_MAX = 70;
+/** Matches what would affect other files in the same process: top-level `await`, and changes to process state. */
+const NEEDS_OWN_PROCESS = [
+  /^(\S.* )?await /m,
+  /process\.env(\.\w+|\[[^\]]+\])? (\?\?)?= |(delete |\.(assign|set|deleteProperty)\()process\.env/,
+  /\bmock\.(timers|\w+\((process|globalThis|fs)\b)/,
+  /\bprocess\.(chdir|memoryUsage)/,
+];
 
-const packageOf = (file: string) => file.split('/', file.startsWith('scripts/') ? 1 : 2).join('/');
+function groupOf(file: string): string {
+  const source = read(file);
+  if (NEEDS_OWN_PROCESS.some((pattern) => pattern.test(source))) return file;
+  return file.split('/', /^(packages|tests\/sim)\//.test(file) ? 2 : 1).join('/');
+}
 
 /**
  * Groups the unit test files of each package into batches that share a process. Starting a process and loading the package takes longer
  * than running most test files.
  */
 export function batchesOf(files: readonly string[]): string[][] {
-  const groups = Map.groupBy(files, (file) => (NEEDS_OWN_PROCESS.test(read(file)) ? file : packageOf(file)));
+  const groups = Map.groupBy(files, groupOf);
   const batches = [...groups.values()].flatMap((group) =>
     Array.from({ length: Math.ceil(group.length / BATCH_FILES_MAX) }, (_, index) =>
       group.slice(index * BATCH_FILES_MAX, (index + 1) * BATCH_FILES_MAX),

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, type TestContext, test } from 'node:test';
-import { runProcess } from './run-process.ts';
+import { type ProcessOptions, runProcess } from './run-process.ts';
 import { Summary } from './summary.ts';
 
 // Unset this variable, because it makes Node refuse to run test files from within a test.
 delete process.env['NODE_TEST_CONTEXT'];
 
-async function runFile(t: TestContext, source: string | string[], limitMs = 60_000) {
+async function runFile(t: TestContext, source: string | string[], options: Partial<ProcessOptions> = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-runner-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const files = [source].flat().map((code, index) => {
@@ -19,14 +19,14 @@ async function runFile(t: TestContext, source: string | string[], limitMs = 60_0
     return file;
   });
   const summary = new Summary({});
-  const output = await text(runProcess(files, summary, { limitMs, isBatch: true }));
+  const output = await text(runProcess(files, summary, { limitMs: 60_000, isBatch: true, ...options }));
   return { output, hasPassed: summary.hasPassed, lines: summary.lines().join('\n') };
 }
 
 describe('a test process that does not exit', { concurrency: true }, () => {
   test('a test process that hangs is stopped at its time limit, and the summary names the test that was running', async (t) => {
     const source = `test('waits', () => new Promise((resolve) => setTimeout(resolve, 50_000)));`;
-    const { hasPassed, lines } = await runFile(t, source, 6000);
+    const { hasPassed, lines } = await runFile(t, source, { limitMs: 6000 });
     assert.equal(hasPassed, false);
     assert.match(lines, /stopped after 6 s \(running: waits\)/);
   });
@@ -58,6 +58,21 @@ test('a test process fails if a process that it started has reported an internal
 test("the summary shows why a suite's hook failed", async (t) => {
   const source = `test.suite('a lab', () => { test.after(() => { throw new Error('the cause'); }); test('passes'); });`;
   assert.match((await runFile(t, source)).lines, /a lab: failed running after hook: the cause/);
+});
+
+test('a file fails if it uses too much CPU time, also while loading or in a child, but not if it waits', async (t) => {
+  const work = 'for (const start = process.cpuUsage(); process.cpuUsage(start).user < 500_000; );';
+  const inChild = `process.getBuiltinModule('child_process').execFileSync(process.execPath, ['-e', '${work}'])`;
+  const sources = [
+    `test('works', () => { ${work} });`,
+    `${work} test('has worked', () => {});`,
+    `test('waits', () => new Promise((resolve) => setTimeout(resolve, 600)));`,
+    ...(process.platform === 'linux' ? [`test('lets a child work', () => ${inChild});`] : []),
+  ];
+
+  const { lines } = await runFile(t, sources, { env: { KUBELAB_TEST_CPU_SECONDS: '0.45' } });
+  const failed = [...lines.matchAll(/(\d)\.test\.ts: failed .*s of CPU time/g)].map(([, index]) => index);
+  assert.deepEqual(failed, process.platform === 'linux' ? ['0', '1', '3'] : ['0', '1']);
 });
 
 test('a failing hook or import fails its own file, and the rest of the batch still runs', async (t) => {

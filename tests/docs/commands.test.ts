@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { longTest, test } from '@kubelab/component-base/testing';
 import { read, ROOT } from '../../scripts/excerpts.ts';
 import { execute } from '../support/lab.ts';
 import { commandsOf, PAGES, quotationsOf } from './commands.ts';
@@ -29,7 +29,7 @@ test('every entry in plays.ts matches at least one shell command in the manual',
   assert.deepEqual(empty, []);
 });
 
-test('all commands, flags and npm scripts mentioned in the manual exist', async () => {
+longTest('all commands, flags and npm scripts mentioned in the manual exist', async () => {
   const quotations = PAGES.flatMap((page) => quotationsOf(page));
   const { scripts } = JSON.parse(read('package.json')) as { scripts: object };
   const wrong = quotations.filter(

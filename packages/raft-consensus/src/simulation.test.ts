@@ -1,10 +1,11 @@
 /** Simulates random networks. To replay one seed, set `RAFT_SEED=17`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { repetitions } from '@kubelab/component-base/testing';
 import { Simulation } from './testing/simulation.ts';
 
 const EVENTS = 10_000;
-const SEEDS = 300;
+const SEEDS = repetitions(300);
 
 const asked = process.env.RAFT_SEED;
 const first = Number(asked ?? process.env.RAFT_FIRST_SEED ?? 1);

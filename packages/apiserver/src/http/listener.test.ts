@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { connect, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2';
 import { get } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { after, before, test } from 'node:test';
+import { after, before } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { realClock, silentLogger } from '@kubelab/component-base';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, longTest, test } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
 import { WebSocket } from 'ws';
 import { Harness } from '../testing/harness.ts';
@@ -80,7 +80,7 @@ test('a WebSocket watch sends one message per event, and invalid requests get th
   assert.equal(await new Promise((resolve) => expiring.once('close', resolve)), 1000);
 });
 
-test('one connection can carry many large lists concurrently', async () => {
+longTest('one connection can carry many large lists concurrently', async () => {
   for (let i = 0; i < 16; i++)
     await api.make(CM, { metadata: { name: `big-${i}` }, data: { a: 'x'.repeat(900_000) } });
   const session = connect(`https://127.0.0.1:${port}`, { ca: ca.cert, cert: admin.cert, key: admin.key });

@@ -1,6 +1,6 @@
 import { deepEqual, equal, match, ok, throws } from 'node:assert/strict';
-import { test } from 'node:test';
 import { resources } from '@kubelab/api/server';
+import { longTest, test } from '@kubelab/component-base/testing';
 import { Harness } from '../testing/harness.ts';
 import { enabledResources } from './runtime-config.ts';
 
@@ -95,32 +95,40 @@ test('pod groups are validated once their version is enabled', async (t) => {
   match(small.json.message, /gang\.minCount: Invalid value: 0: must be greater than or equal to 1/);
 });
 
+const QUICK = ['v1', 'apps/v1', 'api/all'];
+
 for (const off of new Set([...resources.map(({ apiVersion }) => apiVersion), 'api/all']))
-  test(`with ${off}=false the server starts, hides that version and serves the others`, async (t) => {
-    const api = await Harness.start({ flags: { 'runtime-config': [`${off}=false`] } });
-    t.after(() => api.stop());
-    const ready = await api.ask('GET /readyz');
-    equal(ready.code, 200, ready.text);
-    const isOff = (apiVersion: string) => off === apiVersion || off === 'api/all';
-    for (const { apiVersion, group, resource } of resources.filter(({ isStored }) => isStored)) {
-      const { code } = await api.ask(`GET /${group === '' ? 'api' : 'apis'}/${apiVersion}/${resource}`);
-      equal(code, isOff(apiVersion) ? 404 : 200, resource);
-    }
-    if (isOff('v1')) return;
-    const specs = {
-      serviceaccounts: undefined,
-      services: { ports: [{ port: 80 }] },
-      persistentvolumeclaims: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } },
-      pods: { serviceAccountName: 'x', containers: [{ name: 'c', image: 'web' }] },
-    };
-    for (const [resource, spec] of Object.entries(specs)) {
-      const path = `/api/v1/namespaces/default/${resource}`;
-      const created = await api.ask(`POST ${path}`, { body: { metadata: { name: 'x' }, spec } });
-      equal(created.code, 201, created.text);
-    }
-    equal((await api.ask('DELETE /api/v1/namespaces/default/services/x')).code, 200);
-    equal((await api.ask('GET /api/v1/pods', { as: 'nobody' })).code, 403);
-  });
+  (QUICK.includes(off) ? test : longTest)(
+    `with ${off}=false the server starts, hides that version and serves the others`,
+    async (t) => {
+      const api = await Harness.start({ flags: { 'runtime-config': [`${off}=false`] } });
+      t.after(() => api.stop());
+      const ready = await api.ask('GET /readyz');
+      equal(ready.code, 200, ready.text);
+      const isOff = (apiVersion: string) => off === apiVersion || off === 'api/all';
+      for (const { apiVersion, group, resource } of resources.filter(({ isStored }) => isStored)) {
+        const { code } = await api.ask(`GET /${group === '' ? 'api' : 'apis'}/${apiVersion}/${resource}`);
+        equal(code, isOff(apiVersion) ? 404 : 200, resource);
+      }
+      if (isOff('v1')) return;
+      const specs = {
+        serviceaccounts: undefined,
+        services: { ports: [{ port: 80 }] },
+        persistentvolumeclaims: {
+          accessModes: ['ReadWriteOnce'],
+          resources: { requests: { storage: '1Mi' } },
+        },
+        pods: { serviceAccountName: 'x', containers: [{ name: 'c', image: 'web' }] },
+      };
+      for (const [resource, spec] of Object.entries(specs)) {
+        const path = `/api/v1/namespaces/default/${resource}`;
+        const created = await api.ask(`POST ${path}`, { body: { metadata: { name: 'x' }, spec } });
+        equal(created.code, 201, created.text);
+      }
+      equal((await api.ask('DELETE /api/v1/namespaces/default/services/x')).code, 200);
+      equal((await api.ask('GET /api/v1/pods', { as: 'nobody' })).code, 403);
+    },
+  );
 
 test('--runtime-config accepts every spelling of the core group', () => {
   const core = enabledResources(['api/all=false', 'v1=true']);

@@ -5,7 +5,8 @@ import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { after, beforeEach, test } from 'node:test';
+import { after, beforeEach } from 'node:test';
+import { longTest, test } from '@kubelab/component-base/testing';
 import { LabFolder } from '@kubelab/lab';
 import { adminKubeconfig, labPkiPlan } from '@kubelab/lab/folder';
 import { type LabPlan, planLab } from '@kubelab/lab/plan';
@@ -79,7 +80,7 @@ test('the current context in ~/.kube/config counts too, and a default lab that d
   await requireSelectedLab('missing', '--name missing');
 });
 
-test('each destructive command fails without a name while kubectl uses another lab', async () => {
+longTest('each destructive command fails without a name while kubectl uses another lab', async () => {
   await createLab(new LabFolder('kind-kind'), { kindCluster: 'kind' });
   await createLab(new LabFolder('minikube'), {
     storageProvisioner: 'k8s.io/minikube-hostpath',

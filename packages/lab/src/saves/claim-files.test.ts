@@ -3,7 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test, type TestContext } from 'node:test';
+import { type TestContext } from 'node:test';
+import { longTest, test } from '@kubelab/component-base/testing';
 import type { Place } from '../drivers/volume-archive.ts';
 import { VolumeRestore } from './claim-files.ts';
 import { copyData } from './copy-data.ts';
@@ -73,30 +74,34 @@ test('RESET-4 the current volume is kept if its staged replacement is missing', 
   assert.equal(await readFile(at('pvc-1', FILE), 'utf8'), 'two');
 });
 
-test('RESET-4 if a reset is killed at any rename, every volume stays intact and the next reset completes', {
-  skip,
-}, async (t) => {
-  const mv = spawnSync('sh', ['-c', 'command -v mv'], { encoding: 'utf8' }).stdout.trim();
-  let killCount = 0;
-  for (let isKilled = true; isKilled; killCount++) {
-    const { root, place, at, saved, restore } = await changedPlace(t);
-    // A fake `mv` that does not support `--exchange`, and kills the calling script after `killCount` renames.
-    const script = `#!/bin/sh
+longTest(
+  'RESET-4 if a reset is killed at any rename, every volume stays intact and the next reset completes',
+  {
+    skip,
+  },
+  async (t) => {
+    const mv = spawnSync('sh', ['-c', 'command -v mv'], { encoding: 'utf8' }).stdout.trim();
+    let killCount = 0;
+    for (let isKilled = true; isKilled; killCount++) {
+      const { root, place, at, saved, restore } = await changedPlace(t);
+      // A fake `mv` that does not support `--exchange`, and kills the calling script after `killCount` renames.
+      const script = `#!/bin/sh
       [ "$1" = --exchange ] && exit 1
       echo >>"$0.calls"; [ "$(wc -l <"$0.calls")" -gt ${killCount} ] && kill -9 $PPID && exit
       exec ${mv} "$@"`;
-    await writeFile(join(root, 'mv'), script, { mode: 0o755 });
-    const files = new VolumeRestore(saved, root);
-    const changed = await files.stage([{ ...place, via: ['env', `PATH=${root}:${process.env.PATH}`] }]);
-    isKilled = await files.swap(changed).then(
-      () => false,
-      () => true,
-    );
-    await saveFiles([place], await mkdtemp(join(root, 'next-')));
-    const state = `${await readFile(at('pvc-1', FILE), 'utf8')} ${(await readdir(at('pvc-1'))).length}`;
-    assert.match(state, /^(one 2|two 3)$/, `after ${killCount} renames`);
-    await restore();
-    assert.deepEqual([await restore(), await readdir(at())], [[], ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-4']]);
-  }
-  assert.equal(killCount, 7);
-});
+      await writeFile(join(root, 'mv'), script, { mode: 0o755 });
+      const files = new VolumeRestore(saved, root);
+      const changed = await files.stage([{ ...place, via: ['env', `PATH=${root}:${process.env.PATH}`] }]);
+      isKilled = await files.swap(changed).then(
+        () => false,
+        () => true,
+      );
+      await saveFiles([place], await mkdtemp(join(root, 'next-')));
+      const state = `${await readFile(at('pvc-1', FILE), 'utf8')} ${(await readdir(at('pvc-1'))).length}`;
+      assert.match(state, /^(one 2|two 3)$/, `after ${killCount} renames`);
+      await restore();
+      assert.deepEqual([await restore(), await readdir(at())], [[], ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-4']]);
+    }
+    assert.equal(killCount, 7);
+  },
+);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http2 from 'node:http2';
-import { after, before, describe, test } from 'node:test';
+import { after, before, describe } from 'node:test';
 import { seededRandom } from '@kubelab/component-base';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, longTest, test } from '@kubelab/component-base/testing';
 import { frameOf } from './message-reader.ts';
 import { echoServer, STATUS_BYTES } from './testing/echo-server.ts';
 import { connectRaw, rawCall } from './testing/raw-call.ts';
@@ -155,23 +155,26 @@ describe('a gRPC server keeps serving', () => {
     await assertLives();
   });
 
-  test('the server holds back calls from a client that reads no responses, so that memory use stays bounded', async () => {
-    events.length = 0;
-    const session = await connectRaw(`http://127.0.0.1:${port}`, { settings: { initialWindowSize: 0 } });
-    const calls = Array.from({ length: 200 }, () =>
-      rawCall(session, { path: '/etcdserverpb.Maintenance/Status' }),
-    );
-    await eventually('the first calls', () => Promise.resolve(events.length > 0));
-    await new Promise((resolve) => setTimeout(resolve, 200));
-    // The client is not reading, so the server must delay most calls. It only handles the calls that arrived before it knew how large the
-    // responses are.
-    assert.ok(events.length <= 110, `${events.length} answers of ${STATUS_BYTES} bytes for one client`);
-    await assertLives();
-    session.settings({ initialWindowSize: 2 ** 20 });
-    for (const { status } of await Promise.all(calls)) assert.equal(status, '0');
-    assert.equal(events.length, 200);
-    session.destroy();
-  });
+  longTest(
+    'the server holds back calls from a client that reads no responses, so that memory use stays bounded',
+    async () => {
+      events.length = 0;
+      const session = await connectRaw(`http://127.0.0.1:${port}`, { settings: { initialWindowSize: 0 } });
+      const calls = Array.from({ length: 200 }, () =>
+        rawCall(session, { path: '/etcdserverpb.Maintenance/Status' }),
+      );
+      await eventually('the first calls', () => Promise.resolve(events.length > 0));
+      await new Promise((resolve) => setTimeout(resolve, 200));
+      // The client is not reading, so the server must delay most calls. It only handles the calls that arrived before it knew how large the
+      // responses are.
+      assert.ok(events.length <= 110, `${events.length} answers of ${STATUS_BYTES} bytes for one client`);
+      await assertLives();
+      session.settings({ initialWindowSize: 2 ** 20 });
+      for (const { status } of await Promise.all(calls)) assert.equal(status, '0');
+      assert.equal(events.length, 200);
+      session.destroy();
+    },
+  );
 
   test('the server handles a request message that arrives in one-byte frames', async () => {
     const session = http2.connect(`http://127.0.0.1:${port}`);

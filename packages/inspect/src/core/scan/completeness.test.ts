@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '@kubelab/api';
+import { repetitions } from '@kubelab/component-base/testing';
 import * as fc from 'fast-check';
 import { ADVICE_SCENES } from '../../testing/advice-scenes.ts';
 import { cluster, NOW, type Stored } from '../../testing/fake-cluster.ts';
@@ -58,5 +59,5 @@ test('SCAN-3 a scan is not healthy if a question about an object or a configured
       .subarray(keys, { minLength: 1, maxLength: Math.min(2, keys.length) })
       .map((removed) => objects.filter((each) => !removed.includes(keyOf(each))));
   });
-  await fc.assert(fc.property(damaged, check));
+  await fc.assert(fc.property(damaged, check), { numRuns: repetitions(100) });
 });
