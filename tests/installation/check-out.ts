@@ -20,6 +20,9 @@ export const RELEASES: Readonly<Record<string, readonly Format[]>> = {
   f24c7b40: ['lab', 'backup', 'save', 'recording', 'progress', 'replay', 'containers'],
 };
 
+/** The release whose data `npm run test:e2e` opens. */
+export const LAST_RELEASE = 'f24c7b40';
+
 /** The last release whose nodes had no volumes for their own files. */
 export const WITHOUT_KEPT_FOLDERS = '58443899';
 
