@@ -13,13 +13,13 @@ concurrency:
 
 jobs:
   long:
-    name: npm run test:long (${{ matrix.shard }}/6)
+    name: npm run test:long (${{ matrix.shard }}/8)
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4, 5, 6]
+        shard: [1, 2, 3, 4, 5, 6, 7, 8]
     steps:
       - uses: actions/checkout@v6
         with:
@@ -39,7 +39,7 @@ jobs:
       # If a file fails, the second run tells whether it is flaky. The job fails in both cases.
       - run: |
           long() {
-            sudo --preserve-env=CI env "PATH=$PATH" COMPOSE='docker compose' npm run test:long -- --shard ${{ matrix.shard }}/6 "$@"
+            sudo --preserve-env=CI env "PATH=$PATH" COMPOSE='docker compose' npm run test:long -- --shard ${{ matrix.shard }}/8 "$@"
           }
           long || { long --resume --failed; exit 1; }
       - uses: actions/upload-artifact@v4

@@ -16,7 +16,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-          # The release check installs from this clone's git URL, which needs its history.
+          # The release check installs from this clone's git URL, and the gate runs the last release's code.
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
@@ -40,7 +40,7 @@ jobs:
             ${{ runner.temp }}/notes.md
           if-no-files-found: error
       # This comes last, because it runs as root and leaves files that belong to root.
-      - run: sudo --preserve-env=CI env "PATH=$PATH" npm test
+      - run: sudo --preserve-env=CI env "PATH=$PATH" .ci/run
 
   # Only this job can write to the repository, and it runs none of kubelab's code or dependencies.
   draft:

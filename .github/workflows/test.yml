@@ -33,7 +33,7 @@ jobs:
     name: npm test and test:e2e (${{ matrix.arch }})
     needs: check
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 120
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
@@ -47,7 +47,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-          # An upgrade test runs the code of earlier releases.
+          # The gate runs the code of the last release.
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
@@ -63,7 +63,7 @@ jobs:
     name: npm test, hollow and light labs (macOS)
     needs: check
     runs-on: macos-15
-    timeout-minutes: 45
+    timeout-minutes: 30
     env:
       # Allow skipped tests, because some tests need Linux, or programs that the runner lacks.
       KUBELAB_TEST_MAY_SKIP: '1'
