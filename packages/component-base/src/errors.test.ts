@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { expecting, ifMissing } from './errors.ts';
+import { errorMessage, expecting, ifMissing } from './errors.ts';
 import { pathExists } from './path-exists.ts';
 
 const { dirname, filename } = import.meta;
@@ -20,4 +20,9 @@ test('pathExists throws if it cannot find out', () => {
     false,
   ]);
   assert.throws(() => pathExists('x'.repeat(5000)), { code: 'ENAMETOOLONG' });
+});
+
+test('the message names both causes if a block and its cleanup fail', () => {
+  const both = new SuppressedError(new Error('the cleanup failed'), new Error('the copy failed'));
+  assert.equal(errorMessage(both), 'the copy failed; also, the cleanup failed');
 });

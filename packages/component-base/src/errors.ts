@@ -1,6 +1,10 @@
 /** Returns the message of any thrown value. */
 export function errorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  if (!(error instanceof Error)) return String(error);
+  // A SuppressedError, which `using` throws if a block and its cleanup both fail, names neither cause.
+  if ('suppressed' in error && 'error' in error)
+    return `${errorMessage(error.suppressed)}; also, ${errorMessage(error.error)}`;
+  return error.message;
 }
 
 /** Returns the result of `read`, or undefined if it throws. Meant for parsers: it would hide I/O errors. */
