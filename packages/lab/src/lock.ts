@@ -2,7 +2,6 @@
  * Lock files that work across containers, which cannot see each other's processes. The holder keeps changing the
  * file's modification time, and each waiter measures the expiry with its own clock.
  */
-import { randomUUID } from 'node:crypto';
 import { mkdir, open, readFile, readlink, rm, stat, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -90,7 +89,7 @@ export async function isTurnTaken(folder: string): Promise<boolean> {
 /** Returns the new file's text, or undefined if the file exists. */
 async function create(path: string): Promise<string | undefined> {
   const start = encodeURIComponent((await startTimeOf(process.pid)) ?? '');
-  const text = [process.pid, hostname(), await pidNamespace(), start, randomUUID()].join(' ');
+  const text = [process.pid, hostname(), await pidNamespace(), start].join(' ');
   try {
     await using file = await open(path, 'wx');
     // The lock must work on a full disk, so that the user can still delete a save.
