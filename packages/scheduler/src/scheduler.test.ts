@@ -20,7 +20,8 @@ import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { FakeClock, startCpuTimer, takeInternalErrors } from '@kubelab/component-base/testing';
 import { profileConfigs } from './configuration.ts';
 import { buildProfile } from './profile.ts';
-import { Scheduler, type SchedulerOptions } from './scheduler.ts';
+import { Scheduler } from './scheduler.ts';
+import type { SchedulerOptions } from './state.ts';
 import { newNode, newPod } from './testing/fixtures.ts';
 
 async function setUp(options: Partial<SchedulerOptions> = {}) {

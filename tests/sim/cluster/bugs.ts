@@ -33,8 +33,8 @@ export const CLUSTER_BUGS = bugsIn('', {
     ],
   },
   'apiserver/src/subresources/binding.ts': { 'pod-bound-again': ['if (pod.spec.nodeName', '$& && !BUG', 75] },
-  'scheduler/src/scheduler.ts': {
-    'failed-binding-not-retried': ['this.#retry(queued, `binding rejected:', 'if (!BUG) $&', 1],
+  'scheduler/src/attempt/binding.ts': {
+    'failed-binding-not-retried': ['retryAfterError(state, queued, message', 'if (!BUG) $&', 1],
   },
   'scheduler/src/shell/bind.ts': {
     'server-error-frees-room': ['error.maybeSent : isServerError(error)', '$& && !BUG', 72],

@@ -191,11 +191,13 @@ export const CONTROLLER_GUARDS: Edits = {
 
 export const SCHEDULER_GUARDS: Edits = {
   'member.ts': { 'scheduler-exits': ["fatal('leaderelection lost')", 'BUG || $&', 69] },
-  'scheduler.ts': {
-    'pod-assumed': ['this.#cache.assume(info, node.name)', 'BUG || $&', 72],
+  'attempt/binding.ts': { 'pod-assumed': ['state.cache.assume(info, node.name)', 'BUG || $&', 72] },
+  'attempt/failure.ts': {
     'retry-only-if-waiting': ['if (isWaiting', 'if ((isWaiting || BUG)', 75],
-    'room-nominated': ['this.#nominator.nominate(info, nodeName)', 'BUG || $&'],
-    'events-during-extenders': ['this.#changeCount !== changesBefore', '$& && !BUG'],
+    'room-nominated': ['state.nominator.nominate(info, nodeName)', 'BUG || $&'],
+  },
+  'attempt/extenders.ts': {
+    'events-during-extenders': ['state.changeCount !== changesBefore', '$& && !BUG'],
     'fit-after-extenders': ['throw new Error(`node ${node.name} changed', 'if (!BUG) $&'],
   },
   'core/cache.ts': {

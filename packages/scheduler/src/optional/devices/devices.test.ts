@@ -14,7 +14,8 @@ import { FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import { buildProfile } from '../../profile.ts';
-import { Scheduler, type SchedulerOptions } from '../../scheduler.ts';
+import { Scheduler } from '../../scheduler.ts';
+import type { SchedulerOptions } from '../../state.ts';
 import { newNode, newPod } from '../../testing/fixtures.ts';
 
 const DRIVER = 'gpu.example.com';
