@@ -1,11 +1,21 @@
 /**
- * SchedulingQueue — holds every pod that waits for a node, in one of four places:
- * - active: ready to be tried, by priority and then in order of arrival
- * - backoff: failed recently but may fit now; tried after its delay, or as soon as no other pod is active
- * - unschedulable: failed, and waits for an event that one of the rejecting plugins has registered for
- * - gated: has scheduling gates, or a resource claim that does not exist yet; waits for an update of the pod
+ * Holds the pods that wait for a node, and decides which one the scheduler tries next. Trying a pod again is
+ * only useful if something has changed, so each pod is in one of four places:
  *
- * The queue takes the time as an argument and sets no timers; `nextDueMs` returns the time at which it has to be checked again.
+ *   new pod ──▶ gated ──▶ active ──pop──▶ attempt ──▶ bound
+ *                          ▲  ▲            │   │
+ *                          │  │      error │   │ no node fits
+ *                          │  │            ▼   │
+ *                          │  └───── backoff   │
+ *                          │            ▲      ▼
+ *                          └────────────┴─ unschedulable
+ *
+ * The fields of `SchedulingQueue` describe each place. Start reading at `pop` and `moveOn`. The queue takes
+ * the time as an argument and sets no timers. `nextDueMs` says when it has to be checked again.
+ *
+ * In Kubernetes: `PriorityQueue` in pkg/scheduler/backend/queue/scheduling_queue.go, with its `activeQ` and
+ * `backoffQ`. It keeps gated pods among the unschedulable ones.
+ *
  * Invariants
  *   SCHQ-1  a pod is in only one place
  *   SCHQ-2  an event moves exactly those unschedulable pods that were rejected by a plugin registered for that event
@@ -17,12 +27,15 @@ import { type AnyPod, type PodInfo, podInfoOf } from './pod-info.ts';
 
 export interface QueuedPod {
   info: PodInfo;
+  /** How often the pod has been taken from the queue. It determines the length of the backoff. */
   attemptCount: number;
   /** End of the back-off, in monotonic ms. */
   backoffUntilMs: number;
   /** True if the last attempt failed with an error. The pod must then wait out its full backoff, even if the queue is otherwise empty. */
   isError: boolean;
+  /** The plugins that rejected the pod in its last attempt. If it is empty, any event requeues the pod. */
   rejectedBy: ReadonlySet<string>;
+  /** When the pod last became unschedulable, in monotonic ms. */
   unschedulableSinceMs: number;
 }
 
@@ -41,12 +54,40 @@ const UNSCHEDULABLE_MAX_MS = 5 * 60_000;
 
 export class SchedulingQueue {
   readonly #options: QueueOptions;
-  readonly #all = new Map<string, { readonly place: Place; readonly queued: QueuedPod }>();
-  /** The active pods, grouped by priority. Each group is in order of arrival. */
+
+  /**
+   * Pods that are ready to be tried, grouped by priority. Each group is in order of arrival, and none is
+   * empty. A new pod starts here, unless it is gated. `pop` takes the first pod of the highest priority.
+   */
   readonly #active = new Map<number, Map<string, QueuedPod>>();
+
+  /**
+   * Pods that are worth another attempt, but failed too recently. The delay doubles with each attempt, from 1
+   * to 10 seconds by default, so that a pod that keeps failing cannot hold back those of lower priority.
+   *
+   * A pod enters after an error (`retry`), or from `#unschedulable` if its delay is not over. It becomes
+   * active at `backoffUntilMs`. If no pod is active, `pop` takes it earlier, unless it failed with an error.
+   */
   readonly #backoff = new Map<string, QueuedPod>();
+
+  /**
+   * Pods that fit no node, oldest first. They are not tried, because they would fail in the same way.
+   *
+   * A pod enters through `reject`, which notes the plugins that rejected it. It leaves when a cluster event
+   * may satisfy one of these plugins (`moveOn`, SCHQ-2), or when the pod itself is changed (`update`). In
+   * case such an event was missed, it also leaves after five minutes (SCHQ-3).
+   */
   readonly #unschedulable = new Map<string, QueuedPod>();
+
+  /**
+   * Pods that must not be tried yet, because they have `spec.schedulingGates`, or a ResourceClaim that has
+   * not been created from its template. Only a new pod enters. It becomes active when an update of the pod
+   * removes the last reason, and never because of a cluster event or a timeout.
+   */
   readonly #gated = new Map<string, QueuedPod>();
+
+  /** Each queued pod and its place, by key (SCHQ-1). A pod that is being scheduled or bound has no entry. */
+  readonly #all = new Map<string, { readonly place: Place; readonly queued: QueuedPod }>();
 
   constructor(options: QueueOptions) {
     this.#options = options;
@@ -55,6 +96,7 @@ export class SchedulingQueue {
   get size(): number {
     return this.#all.size;
   }
+
   placeOf(key: string): Place | undefined {
     return this.#all.get(key)?.place;
   }
