@@ -54,18 +54,20 @@ packages/controller-manager/src/node-lifecycle/controller.ts:
   "if («states === lastZoneStates → false») return;": Only avoids checking the unhealthy nodes once more.
   "«lastZoneStates = states → undefined»;": Only avoids checking the unhealthy nodes once more.
 
-packages/controller-manager/src/node-lifecycle/heartbeats.ts:
+packages/controller-manager/src/optional/adaptive-grace/adaptive-grace.ts:
   "NEGATIVE_INFINITY, pauseMs: «0 → 1» };": A value of one millisecond is far below every threshold.
-  "lastPauseMs: «0 → 1»,": A value of one millisecond is far below every threshold.
-  "own.lastPauseMs = isFirst ? «0 → 1» : pauseMs;": A value of one millisecond is far below every threshold.
-  ".pauses.longestMs(nowMs) ?? «0 → 1»;": A value of one millisecond is far below every threshold.
+  "return { lastPauseMs: «0 → 1», pauses: new RecentMaximum(": A value of one millisecond is far below every threshold.
+  "wn.isKnownAlive ? pauseMs : «0 → 1»;": A value of one millisecond is far below every threshold.
+  ".pauses.longestMs(nowMs) ?? «0 → 1», this.#commonPauseMs(nowMs)": A value of one millisecond is far below every threshold.
+  "pace.lastPauseMs «<= → <» graceMs / 2 &&": A difference of one millisecond in a heuristic.
+  ".#seen.msSinceOutage(nowMs) «>= → >» pauseMs) ||": A difference of one millisecond in a heuristic.
+  "((pauseMs «> → >=» graceMs && this.#seen.msSin": A difference of one millisecond in a heuristic.
+  "e).pauses.longestMs(nowMs)) «<= → <» this.#configuredMs,": A difference of one millisecond in a heuristic.
+  "(nowMs - this.#median.atMs «> → >=» PACE_AGE_MAX_MS) {": A difference of one millisecond in a heuristic.
+
+packages/controller-manager/src/optional/adaptive-grace/recent-values.ts:
   "#newest = { tookMs: «0 → 1», endMs: Number.NEGATIVE_INF": A value of one millisecond is far below every threshold.
   "#sinceMs = «0 → 1»;": A value of one millisecond is far below every threshold.
-  "known.lastPauseMs «<= → <» graceMs / 2 &&": A difference of one millisecond in a heuristic.
-  "& this.msSinceOutage(nowMs) «>= → >» pauseMs) ||": A difference of one millisecond in a heuristic.
-  "((pauseMs «> → >=» graceMs && this.msSinceOuta": A difference of one millisecond in a heuristic.
-  "s, pauses.longestMs(nowMs)) «<= → <» this.#graceMs,": A difference of one millisecond in a heuristic.
-  "if (nowMs - this.#pace.atMs «> → >=» PACE_AGE_MAX_MS) {": A difference of one millisecond in a heuristic.
   "if (ageMs «< → <=» PACE_WINDOW_MS) return;": A difference of one millisecond in a heuristic.
   "this.#previousMs = ageMs «< → <=» 2 * PACE_WINDOW_MS ? this.#": A difference of one millisecond in a heuristic.
   "«this.#turn(nowMs) → undefined»;": Reading the maximum, which happens for every check of a node, starts the new window too.

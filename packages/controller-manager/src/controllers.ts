@@ -22,7 +22,7 @@ import { controllerKey, isLeftOut } from './names.ts';
 import { namespaceController } from './namespace/controller.ts';
 import { nodeIpamController } from './node-ipam/controller.ts';
 import { nodeLifecycleController } from './node-lifecycle/controller.ts';
-import { PARTS } from './optional/parts.ts';
+import { NODE_LIFECYCLE_PARTS, PARTS } from './optional/parts.ts';
 import { persistentVolumeBinder } from './persistent-volume/controller.ts';
 import { podGcController } from './pod-gc/controller.ts';
 import { podGroupProtectionController } from './pod-group-protection/controller.ts';
@@ -60,7 +60,8 @@ export const controllers: readonly Registration[] = [
     name: 'node-lifecycle-controller',
     component: 'node-controller',
     account: 'node-controller',
-    make: (deps, options) => nodeLifecycleController(deps, options.flags, options),
+    make: (deps, options) =>
+      nodeLifecycleController(deps, options.flags, { ...options, ...NODE_LIFECYCLE_PARTS }),
   },
   { name: 'taint-eviction-controller', account: 'node-controller', make: taintEvictionController },
   {

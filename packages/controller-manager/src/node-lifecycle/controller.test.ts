@@ -13,11 +13,11 @@ import {
 import { failing, type FakeKubeClient } from '@kubelab/client/testing';
 import { Metrics, rfc3339, rfc3339Micro } from '@kubelab/component-base';
 import { FakeClock, metricValue } from '@kubelab/component-base/testing';
+import { adaptiveGrace } from '../optional/adaptive-grace/part.ts';
 import { replicaSetController } from '../replica-set/controller.ts';
 import { taintEvictionController } from '../taint-eviction/controller.ts';
 import { type Harness, makeReady, podSpec, startHarness } from '../testing/harness.ts';
 import { nodeLifecycleController, type NodeLifecycleFlags } from './controller.ts';
-import { NodeHeartbeats } from './heartbeats.ts';
 
 const STARTUP_GRACE_MS = 20_000;
 
@@ -57,7 +57,7 @@ async function start(
   const metrics = new Metrics();
   const harness = await startHarness(
     (deps) => [
-      nodeLifecycleController({ ...deps, metrics }, options, { processStartMs }),
+      nodeLifecycleController({ ...deps, metrics }, options, { processStartMs, adaptiveGrace }),
       taintEvictionController(deps),
       replicaSetController(deps),
     ],
@@ -310,56 +310,6 @@ test('NL-6 slow requests extend the grace period only a little while another nod
   assert.equal(ready(client, 'node-2')?.status, 'True');
   await live(3_000, 'node-1');
   assert.equal(isTainted(client, 'node-2'), true);
-});
-
-test('NL-4 a single API server stall does not extend the grace period of a dead node', () => {
-  const graceMs = 4_000;
-  const heartbeats = new NodeHeartbeats({ graceMs, startupGraceMs: 30_000, nowMs: 0 });
-  heartbeats.recordRequestMs(20, 1_000);
-  // Slow requests that run at the same time, such as one per node, count as a single stall.
-  for (const tookMs of [2_500, 2_400, 2_300]) heartbeats.recordRequestMs(tookMs, 5_000);
-  assert.equal(heartbeats.graceMs('node-1', 5_000 + graceMs), graceMs);
-  heartbeats.recordRequestMs(20, 5_000 + graceMs);
-  assert.equal(heartbeats.graceMs('node-1', 5_000 + graceMs), graceMs);
-  // After a second stall, the machine is considered slow and the grace period is extended.
-  heartbeats.recordRequestMs(1_000, 12_000);
-  assert.equal(heartbeats.graceMs('node-1', 12_000 + graceMs), 30_000);
-});
-
-test("NL-4 a short outage does not extend a node's grace period, but consistently late heartbeats do", () => {
-  const graceMs = 4_000;
-  const nodes = ['node-1', 'node-2', 'node-3'];
-  const heartbeats = new NodeHeartbeats({ graceMs, startupGraceMs: 30_000, nowMs: 0 });
-  let nowMs = 0;
-  const live = (seconds: number, but?: string) => {
-    for (let second = 0; second < seconds; second++) {
-      nowMs += 1_000;
-      for (const node of nodes) if (node !== but) heartbeats.record(node, nowMs, true);
-    }
-  };
-  const graces = () => nodes.map((node) => heartbeats.graceMs(node, nowMs));
-  for (const victim of [...nodes, ...nodes]) {
-    live(4);
-    live(6, victim);
-  }
-  live(2);
-  assert.deepEqual(graces(), [graceMs, graceMs, graceMs]);
-  for (let round = 0; round < 2; round++) {
-    live(4, 'node-1');
-    live(1);
-  }
-  assert.deepEqual(graces(), [15_000, graceMs, graceMs]);
-});
-
-test('NL-4 a brief stall of the lab while a node is down does not extend its next grace period', () => {
-  const heartbeats = new NodeHeartbeats({ graceMs: 3_500, startupGraceMs: 30_000, nowMs: 0 });
-  // No heartbeat arrives at 8 s, and node-1 is down from 4 s to 12 s.
-  for (const second of [1, 2, 3, 4, 5, 6, 7, 9, 10, 11, 12, 13]) {
-    heartbeats.recordContact(second * 1000 - 500);
-    for (const node of ['node-1', 'node-2', 'node-3'])
-      if (node !== 'node-1' || second <= 4 || second >= 12) heartbeats.record(node, second * 1000, true);
-  }
-  assert.equal(heartbeats.graceMs('node-1', 13_000), heartbeats.graceMs('node-2', 13_000));
 });
 
 test('NL-4 one slow request does not postpone the next check of a dead node', async (t) => {

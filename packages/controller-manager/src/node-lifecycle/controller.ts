@@ -4,20 +4,16 @@
  * taint eviction controller does that when it sees a NoExecute taint (an "eviction taint").
  *
  * A heartbeat is a renewal of the node's Lease, or a new heartbeat time in its status. heartbeats.ts keeps
- * each node's deadline, and zones.ts limits how fast the nodes of a zone get eviction taints.
+ * each node's deadline, and zones.ts limits how fast the nodes of a zone get eviction taints. Start reading
+ * at `reconcile`.
  *
  * In Kubernetes: `monitorNodeHealth` in pkg/controller/nodelifecycle/node_lifecycle_controller.go.
  *
  * Reads: nodes, leases, pods (cache). Writes: nodes/status, nodes (taints), pods/status.
  * Invariants
- *   NL-1  after this process starts, the startup grace period applies to each node until its first heartbeat
- *   NL-2  if this process saw no heartbeats at all for some time, every node's deadline is extended by that
- *         time
  *   NL-3  a node is only marked Unknown if the API server has answered a recent request
- *   NL-4  the grace period is at least several times the longest recent heartbeat interval or request latency
  *   NL-5  no pod is evicted for missed heartbeats while all nodes are silent, or within one grace period
  *         after such an outage
- *   NL-6  punctual heartbeats from most nodes end a long grace period early, soon after the configured time
  */
 import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod, semanticEqual } from '@kubelab/api';
 import { GRACE_PERIODS_ANNOTATION } from '@kubelab/api/grace-period';
@@ -40,6 +36,7 @@ import {
   silentConditions,
   wantedTaints,
 } from './plan.ts';
+import type { MakeGracePolicy } from './grace-policy.ts';
 import { NodeHeartbeats } from './heartbeats.ts';
 import { collectZones, countEviction } from './zone-metrics.ts';
 import { type EvictionLimits, areAllDown, ZonePace, zoneOf, zonesOf } from './zones.ts';
@@ -49,6 +46,12 @@ export type NodeLifecycleFlags = EvictionLimits &
     ControllerManagerFlags,
     'node-monitor-period' | 'node-monitor-grace-period' | 'node-startup-grace-period'
   >;
+
+interface NodeLifecycleOptions
+  extends Pick<ControllerManagerOptions, 'cacheClient' | 'processStartMs' | 'leaseAnnotations'> {
+  /** Replaces Kubernetes' fixed grace period. */
+  readonly adaptiveGrace?: MakeGracePolicy;
+}
 
 const LEASE_NAMESPACE = 'kube-node-lease';
 const WORKERS = 8;
@@ -65,7 +68,8 @@ export function nodeLifecycleController(
     cacheClient = deps.client,
     processStartMs = Number.POSITIVE_INFINITY,
     leaseAnnotations,
-  }: Pick<ControllerManagerOptions, 'cacheClient' | 'processStartMs' | 'leaseAnnotations'> = {},
+    adaptiveGrace,
+  }: NodeLifecycleOptions = {},
 ): ControllerSpec {
   const { client, informers, events, clock } = deps;
   const nodes = informers.of(Node);
@@ -76,6 +80,7 @@ export function nodeLifecycleController(
     graceMs: flags['node-monitor-grace-period'],
     startupGraceMs: flags['node-startup-grace-period'],
     nowMs: clock.monotonic(),
+    makePolicy: adaptiveGrace,
   });
   const checkIntervalMs = heartbeats.contactGapMs / 2;
   const evictionRate = new ZonePace();
@@ -84,10 +89,7 @@ export function nodeLifecycleController(
   let lastZoneStates = '';
   const podsOn = indexByNode(pods);
   deps.metrics?.onScrape((scrape) => collectZones(scrape, nodes.list()));
-  leaseAnnotations?.set(GRACE_PERIODS_ANNOTATION, () => {
-    const periods = heartbeats.longerGracePeriods(clock.monotonic());
-    return periods.length === 0 ? undefined : JSON.stringify(periods);
-  });
+  leaseAnnotations?.set(GRACE_PERIODS_ANNOTATION, () => heartbeats.policy.annotation?.(clock.monotonic()));
 
   return {
     name: 'node-lifecycle',
@@ -207,7 +209,7 @@ export function nodeLifecycleController(
 
     const nowMs = clock.monotonic();
     heartbeats.recordContact(nowMs);
-    heartbeats.recordRequestMs(nowMs - startMs, nowMs);
+    heartbeats.policy.onRequest?.(nowMs - startMs, nowMs);
 
     const cachedRenewTime = leases.get(`${LEASE_NAMESPACE}/${name}`)?.spec.renewTime;
     if (items[0] !== undefined && items[0].spec.renewTime !== cachedRenewTime)
@@ -249,7 +251,7 @@ export function nodeLifecycleController(
     // NotReady themselves do not.
     const isSilent = readiness(node) === 'Unknown';
     const remainingGraceMs =
-      heartbeats.allowedMs(node.metadata.name, clock.monotonic()) -
+      heartbeats.policy.graceOf(node.metadata.name, clock.monotonic()).graceMs -
       heartbeats.msSinceOutage(clock.monotonic());
     if (isSilent && remainingGraceMs > 0) return { decision: 'hold', waitMs: remainingGraceMs };
 

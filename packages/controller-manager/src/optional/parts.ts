@@ -1,4 +1,6 @@
+import type { MakeGracePolicy } from '../node-lifecycle/grace-policy.ts';
 import type { Registration } from '../registration.ts';
+import { adaptiveGrace } from './adaptive-grace/part.ts';
 import { csi } from './csi/part.ts';
 import { devices } from './devices/part.ts';
 import { gatewayApi } from './gateway-api/part.ts';
@@ -11,3 +13,8 @@ export const PARTS: readonly (readonly Registration[])[] = [
   gatewayApi, // installs the Gateway API resource types
   kindAddons, // warns about edits of a kind cluster's add-ons
 ];
+
+/** The parts of the node lifecycle controller. Without them, its grace period is fixed, as in Kubernetes. */
+export const NODE_LIFECYCLE_PARTS: { readonly adaptiveGrace?: MakeGracePolicy } = {
+  adaptiveGrace, // gives nodes more time on a slow machine
+};
