@@ -7,6 +7,7 @@ import { KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
 import { bareDiscards, bareRecursiveDeletes } from './tidy/discards.ts';
 import { FOLDER_LAYERS } from './tidy/folder-layers.ts';
 import { modeTests } from './tidy/modes.ts';
+import { missingHeaders } from './tidy/reading-orders.ts';
 import { importsOf, readSourceFiles, sourceFile } from './tidy/source-files.ts';
 import {
   circles,
@@ -63,6 +64,18 @@ const MODE_TESTS_MAX = 25;
 /** The folders that have a README of their own. */
 const DOCUMENTED = [...PACKAGE_NAMES.map((pkg) => `packages/${pkg}`), 'tests/sim'];
 
+/** The packages that people read to learn how Kubernetes works. */
+const CORE = [
+  'raft-consensus',
+  'etcd-lite',
+  'apiserver',
+  'scheduler',
+  'controller-manager',
+  'kubelet',
+  'kube-proxy',
+];
+
+const read = (path: string) => sourceFile(path, readFileSync(join(ROOT, path), 'utf8'));
 const everything = readSourceFiles(ROOT);
 const files = everything.filter(({ path }) => /^packages\/[^/]+\/src\//.test(path));
 const sources = files.filter(({ isTest }) => !isTest);
@@ -247,6 +260,11 @@ suite('tidy', () => {
 
   test('comments contain no to-do markers', () => {
     const wrong = files.filter(({ text }) => /\b(TODO|FIXME|XXX)\b/.test(text)).map(({ path }) => path);
+    assert.deepEqual(wrong, []);
+  });
+
+  test("each file in a core package's reading order begins with what it does and what upstream calls it", () => {
+    const wrong = CORE.flatMap((pkg) => missingHeaders(files, pkg, read(`packages/${pkg}/README.md`).text));
     assert.deepEqual(wrong, []);
   });
 

@@ -1,3 +1,9 @@
+/**
+ * Starts and stops the API server. The numbered steps in `startApiServer` connect to etcd, open the ports,
+ * load the watch cache, and create the objects that every cluster has.
+ *
+ * In Kubernetes: `Run` in cmd/kube-apiserver/app/server.go.
+ */
 import {
   attempt,
   type ComponentContext,

@@ -1,3 +1,13 @@
+/**
+ * Assembles the API server from its parts, such as storage, authentication, authorization, admission and the
+ * request pipeline. `createParts` builds them in order. `ApiServer` loads and stops them, and creates the
+ * default objects.
+ *
+ * Nothing here opens a port, so tests can send requests directly to the pipeline.
+ *
+ * In Kubernetes: `CreateServerChain` in cmd/kube-apiserver/app/server.go. It chains three servers, for
+ * aggregated APIs, built-in kinds and custom resources. kubelab serves all three with one pipeline.
+ */
 import { ClusterRoleBinding } from '@kubelab/api';
 import { type Clock, type Logger, Metrics, must, type Random } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';

@@ -1,3 +1,10 @@
+/**
+ * Lists the controllers, under the names that `--controllers` accepts. A controller watches some kinds of
+ * objects, compares the desired state with the actual state, and takes a step to close the gap. Controllers
+ * never call each other: one writes an object, and the next one sees it.
+ *
+ * In Kubernetes: `NewControllerDescriptors` in cmd/kube-controller-manager/app/controller_descriptor.go.
+ */
 import { networkInterfaces } from 'node:os';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { tokenCleaner } from './bootstrap-tokens/cleaner.ts';

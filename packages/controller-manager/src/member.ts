@@ -1,6 +1,9 @@
 /**
- * kube-controller-manager: runs all controllers in one process. They are active while the process holds the lease
- * kube-system/kube-controller-manager.
+ * Starts the controller manager, which runs all built-in controllers in one process. They share one cache for
+ * each resource, and run only while the process holds the Lease kube-system/kube-controller-manager. Read the
+ * numbered steps in `start`.
+ *
+ * In Kubernetes: `Run` in cmd/kube-controller-manager/app/controllermanager.go.
  */
 import { readFileSync } from 'node:fs';
 import {

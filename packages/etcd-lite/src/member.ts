@@ -1,3 +1,9 @@
+/**
+ * Starts and stops one etcd member. The numbered steps in `start` find the member's cluster, open its data,
+ * start Raft, and serve the other members and the clients.
+ *
+ * In etcd: `StartEtcd` in server/embed/etcd.go.
+ */
 import { once } from 'node:events';
 import { type ComponentOptions, realDisk, stepBack } from '@kubelab/component-base';
 import { GrpcServer, hostPort } from '@kubelab/rpc';

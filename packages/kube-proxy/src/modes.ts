@@ -1,3 +1,9 @@
+/**
+ * The proxy modes, which implement Services with nftables, iptables, IPVS or a relay in this process.
+ * `chooseMode` picks one that works on this machine. Read `nftablesMode` first.
+ *
+ * In Kubernetes: `createProxier` in cmd/kube-proxy/app/server_linux.go. It no longer has a userspace mode.
+ */
 import { UsageError } from '@kubelab/component-base';
 import {
   compileIptables,

@@ -1,3 +1,13 @@
+/**
+ * Makes Services work on one node. Normally, no process listens on a Service's cluster IP. Instead,
+ * kube-proxy writes rules that make the kernel send each new connection to one of the Service's endpoints.
+ *
+ * `Proxy` watches Services and EndpointSlices. After a change, it compiles the rules again and applies the
+ * difference. A `ProxyMode` does those two steps for one mechanism, such as nftables.
+ *
+ * In Kubernetes: `ProxyServer.Run` in cmd/kube-proxy/app/server.go, and `ServiceConfig` and
+ * `EndpointSliceConfig` in pkg/proxy/config/config.go.
+ */
 import { EndpointSlice, type KubeObject, Node, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { DeepReadonly, Informer } from '@kubelab/client';
 import type { IpFamily } from '@kubelab/component-base/ip';
@@ -36,7 +46,6 @@ export interface ProxyDeps extends NodeDeps {
 
 const ZONE = 'topology.kubernetes.io/zone';
 
-/** Keeps the kernel's rules in sync with Services and their endpoints: observe (caches) → compile (pure) → apply the difference. */
 export class Proxy {
   readonly family: IpFamily;
   readonly modeName: string;

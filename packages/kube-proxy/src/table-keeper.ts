@@ -1,3 +1,12 @@
+/**
+ * Decides when this node's rules are updated. `changed` collects the changes of a short time into one
+ * transaction, which applies only the difference. A failed transaction is retried.
+ *
+ * In Kubernetes: the `syncRunner` that calls `syncProxyRules` in pkg/proxy/nftables/proxier.go.
+ *
+ * Invariants
+ *   PROXY-3  after a failed transaction the whole table is written again, because its state is unknown
+ */
 import {
   type Clock,
   errorMessage,
@@ -27,10 +36,6 @@ export interface TableKeeperOptions<Rules> {
 const GATHER_MS = 10;
 const RETRY_MS = 1000;
 
-/**
- * Keeps this node's rules in sync with the rules compiled from the caches, by applying the difference. PROXY-3: after a failed transaction
- * the whole table is written again, because its state is unknown.
- */
 export class TableKeeper<Rules> {
   readonly #options: TableKeeperOptions<Rules>;
   #applied: Rules | undefined;

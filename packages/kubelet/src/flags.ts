@@ -1,6 +1,8 @@
 /**
- * All flags of the kubelet. To find the code that uses a flag, search for the flag's name. The flags for capacity, reservations and
- * eviction thresholds are read in `machine/node-facts.ts`.
+ * All flags of the kubelet. To find the code that uses a flag, search for the flag's name. The flags for
+ * capacity, reservations and eviction thresholds are read in `machine/node-facts.ts`.
+ *
+ * In Kubernetes: `KubeletFlags` and `AddKubeletConfigFlags` in cmd/kubelet/app/options/options.go.
  */
 import { quantityValue } from '@kubelab/api/quantity';
 import type { FlagSpec, Flags } from '@kubelab/component-base';

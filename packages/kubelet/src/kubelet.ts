@@ -1,3 +1,12 @@
+/**
+ * Assembles the kubelet from its parts, and starts them. The numbered steps in `run` show the order: the
+ * container runtime and static pods, the Node object and its heartbeat, the pods from the API server, and the
+ * routes to other nodes.
+ *
+ * Static pods come first because they must work without an API server, which may itself be a static pod.
+ *
+ * In Kubernetes: `NewMainKubelet` and `Kubelet.Run` in pkg/kubelet/kubelet.go.
+ */
 import type { Metrics } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext, KubeletOptions } from './context.ts';

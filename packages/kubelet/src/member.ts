@@ -1,3 +1,10 @@
+/**
+ * Starts and stops the kubelet, the agent that runs the pods of one node. The numbered steps in `start`
+ * connect to the container runtime and the API server, open the kubelet's own port, and run kubelet.ts.
+ * Neither the runtime nor the API server has to be available yet.
+ *
+ * In Kubernetes: `Run` and `RunKubelet` in cmd/kubelet/app/server.go.
+ */
 import {
   type ComponentContext,
   type ComponentOptions,

@@ -1,4 +1,13 @@
-/** Elections: the timer, campaigns, and responses to other members' campaigns (Raft §5.2, §5.4.1; thesis §9.6). */
+/**
+ * Elects a leader (Raft §5.2, §5.4.1; thesis §9.6). A member that has not heard from a leader for a random
+ * time asks the others for their votes, and wins with a majority. A member votes at most once in a term, and
+ * only for a candidate whose log is at least as up to date as its own.
+ *
+ * A pre-vote comes first: it asks whether the member could win, so that one that was cut off does not disrupt
+ * a working cluster. A campaign goes through `tickElection`, `campaign`, `handleVote` and `recordVote`.
+ *
+ * In etcd: `tickElection`, `campaign` and `poll` in raft.go of etcd-io/raft.
+ */
 import { assert } from './assert.ts';
 import type { Core } from './core.ts';
 import { startLeading } from './leader.ts';

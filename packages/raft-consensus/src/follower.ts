@@ -1,4 +1,12 @@
-/** Followers handle the leader's messages and forward requests to it (Raft §5.3, §7). Learners are followers that never campaign. */
+/**
+ * What a member does while it follows a leader: it copies the leader's log, and forwards requests to the
+ * leader (Raft §5.3, §7). Learners are followers that never campaign.
+ *
+ * Start reading at `handleAppend`. A follower accepts entries only if it has the entry just before them,
+ * which keeps its log identical to the leader's up to that point.
+ *
+ * In etcd: `stepFollower`, `handleAppendEntries` and `handleSnapshot` in raft.go of etcd-io/raft.
+ */
 import { membersOf } from './conf-change.ts';
 import type { Core } from './core.ts';
 import { tryCampaign } from './election.ts';

@@ -6,6 +6,8 @@
  * `applying` and `offered` are the last indexes that a Ready has handed to the driver, to apply and to write respectively. `applied` and
  * `stable` are the last indexes that the driver has acknowledged.
  * Right after a snapshot is restored, `applied` is behind `snapshotIndex` until the Ready is advanced.
+ *
+ * In etcd: `raftLog` in log.go, and `unstable` in log_unstable.go of etcd-io/raft.
  */
 import { assert } from './assert.ts';
 import type { Entry, InitialState, Snapshot } from './types.ts';

@@ -1,6 +1,10 @@
 /**
- * The messages between members. They are plain data (strings, numbers, booleans, bytes, arrays), so that any transport can encode them. A
- * message may be lost, duplicated, delayed or reordered, and safety never depends on a response.
+ * The messages between members. They are plain data (strings, numbers, booleans, bytes, arrays), so that any
+ * transport can encode them. A message may be lost, duplicated, delayed or reordered, and safety never
+ * depends on a response. `AppendMessage` and `VoteMessage` are the Raft paper's AppendEntries and
+ * RequestVote, so read those first.
+ *
+ * In etcd: `Message` and `MessageType` in raftpb/raft.proto of etcd-io/raft.
  */
 import { unreachable } from './assert.ts';
 import type { Entry, EntryType, NodeId, ReadContext, Snapshot } from './types.ts';

@@ -1,6 +1,11 @@
 /**
- * Quorum calculations. In a joint configuration, a decision needs a majority of both `voters` and `votersOutgoing` (Raft §6). In any other
- * configuration, `votersOutgoing` is empty.
+ * Decides what a majority of the voters has agreed on: the result of an election, and the highest index that
+ * can be committed. Any two majorities share a voter, which is why two leaders cannot decide differently.
+ *
+ * While the membership changes (a joint configuration), a decision needs a majority of both `voters` and
+ * `votersOutgoing` (Raft §6). At other times, `votersOutgoing` is empty.
+ *
+ * In etcd: `CommittedIndex` and `VoteResult` in quorum/majority.go and quorum/joint.go of etcd-io/raft.
  */
 import type { ConfState, NodeId } from './types.ts';
 

@@ -1,6 +1,12 @@
 /**
- * The core's public interface. It checks terms (Raft §5.1) and dispatches messages by role. No method does I/O; their effects are returned
- * by the next `ready()`.
+ * One member of a Raft cluster, as a state machine without I/O or a clock. Its inputs are `tick` (time has
+ * passed), `step` (a message has arrived) and requests such as `propose`. Their effects are returned by the
+ * next `ready()`.
+ *
+ * Start reading at `step`. It compares the message's term with the member's own (Raft §5.1), and then passes
+ * the message to the code for the member's role.
+ *
+ * In etcd: `RawNode` in rawnode.go, and `Step` in raft.go of etcd-io/raft.
  */
 import { assert } from './assert.ts';
 import { stepCandidate } from './candidate.ts';

@@ -1,3 +1,10 @@
+/**
+ * The contract between Raft and the program that uses it (the driver). Raft does no I/O. It collects what has
+ * to be sent, stored and applied in a `Ready`, and the driver does that work. Raft is only safe if the driver
+ * keeps the order that is given below.
+ *
+ * In etcd: `Ready` in node.go of etcd-io/raft.
+ */
 import type { Message } from './messages.ts';
 import type { Entry, HardState, ReadState, Snapshot, SoftState } from './types.ts';
 

@@ -1,6 +1,9 @@
 /**
- * Sends the leader's messages to one member: appends, snapshots and heartbeats. Appends are limited by flow control. A snapshot is sent if
- * the log no longer has the entries that the member needs.
+ * Sends the leader's messages to one member: appends, snapshots and heartbeats. Appends are limited by flow
+ * control. A snapshot is sent if the log no longer has the entries that the member needs. Start reading at
+ * `sendAppend`. leader.ts handles the responses.
+ *
+ * In etcd: `maybeSendAppend`, `maybeSendSnapshot` and `sendHeartbeat` in raft.go of etcd-io/raft.
  */
 import { membersOf } from './conf-change.ts';
 import type { Core, Leadership } from './core.ts';

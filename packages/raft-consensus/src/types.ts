@@ -1,6 +1,11 @@
 /**
- * The core's basic types: entries, hard state and snapshots. Terms and indexes are safe integers ≥ 0; 0 means "none". Node ids are strings
- * of the application's choosing.
+ * The data that Raft works with. Start with `Entry`, one item of the replicated log, and `HardState`, which a
+ * member must remember across a crash. A `Snapshot` replaces the beginning of the log.
+ *
+ * A term is a numbered period with at most one leader, and an index is a position in the log. Both are safe
+ * integers, and 0 means "none". Node ids are strings that the application chooses.
+ *
+ * In etcd: `Entry`, `HardState`, `ConfState` and `Snapshot` in raftpb/raft.proto of etcd-io/raft.
  */
 
 export type NodeId = string;

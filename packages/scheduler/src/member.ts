@@ -1,3 +1,9 @@
+/**
+ * Starts the scheduler. The numbered steps in `start` read the configuration, connect to the API server and
+ * fill the caches. Every instance does that, but only the elected leader runs the loop in scheduler.ts.
+ *
+ * In Kubernetes: `Setup` and `Run` in cmd/kube-scheduler/app/server.go.
+ */
 import {
   createClient,
   createEventRecorder,

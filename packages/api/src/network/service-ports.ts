@@ -1,3 +1,11 @@
+/**
+ * Turns Services and EndpointSlices into a list of ports, each with the endpoints that may get its traffic
+ * from this node. That depends on the endpoints' readiness, the Service's traffic policies and topology
+ * hints. Start reading at `servicePorts`. Nothing here does I/O.
+ *
+ * In Kubernetes: `BaseServicePortInfo` in pkg/proxy/serviceport.go, and `CategorizeEndpoints` in
+ * pkg/proxy/topology.go.
+ */
 import {
   formatIp,
   hostPort,

@@ -1,3 +1,14 @@
+/**
+ * Lists the admission plugins. Admission comes after authorization and before an object is stored, and
+ * applies to writes but not to reads. Plugins first get to change the object, for example to add defaults,
+ * and then to reject it.
+ *
+ * The order matters, because a plugin sees the changes of those before it. `admissionPlugins` selects the
+ * ones that the flags and feature gates enable.
+ *
+ * In Kubernetes: `AllOrderedPlugins` and `DefaultOffAdmissionPlugins` in
+ * pkg/kubeapiserver/options/plugins.go.
+ */
 import type { ServedResource } from '@kubelab/api/server';
 import { UsageError } from '@kubelab/component-base';
 import type { Feature } from '@kubelab/component-base/feature-gates';
@@ -74,7 +85,7 @@ interface Entry {
 const on = (name: string, make: Entry['make']): Entry => ({ name, isDefault: true, make });
 const off = (name: string, make: Entry['make']): Entry => ({ name, isDefault: false, make });
 
-/** All plugins, in the order in which they run (upstream: `AllOrderedPlugins`). */
+/** All plugins, in the order in which they run. */
 export const PLUGINS: readonly Entry[] = [
   off('AlwaysAdmit', () => alwaysAdmit),
   off('NamespaceAutoProvision', namespaceAutoProvision),

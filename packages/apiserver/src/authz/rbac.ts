@@ -1,3 +1,13 @@
+/**
+ * Role-based access control (RBAC). A role lists rules, such as "get pods", and a binding grants a role to
+ * users and groups. A request is allowed if it matches a rule of any role that is bound to the user or to one
+ * of the user's groups. There are no deny rules.
+ *
+ * Start reading at `authorize`. `rulesFor` finds a user's roles and bindings in the watch cache.
+ *
+ * In Kubernetes: `RBACAuthorizer` in plugin/pkg/auth/authorizer/rbac/rbac.go, and `VisitRulesFor` in
+ * pkg/registry/rbac/validation/rule.go.
+ */
 import {
   aggregateMessages,
   ClusterRole,
@@ -24,10 +34,6 @@ export interface BoundRules {
   readonly roleRef: RoleRef;
 }
 
-/**
- * Role-based access control (RBAC). It reads roles and bindings from the watch cache. A request is allowed if it matches a rule of any role
- * that is bound to the user or to one of the user's groups. There are no deny rules.
- */
 export class Rbac implements Authorizer {
   readonly #caches: Record<'roles' | 'clusterRoles' | 'roleBindings' | 'clusterRoleBindings', ResourceCache>;
   readonly #aggregates: boolean;

@@ -1,3 +1,18 @@
+/**
+ * An in-memory copy of the objects in etcd, which serves lists and watches. However many clients watch, etcd
+ * sends each change to an API server only once.
+ *
+ * `#load` reads all keys at one revision, `#openWatch` follows the changes from there, and `#apply` passes
+ * each one to the cache of its resource. The copy lags a little behind etcd. A read that must be current
+ * therefore gets etcd's revision from `storeRevision`, and waits for it with `waitFor`.
+ *
+ * In Kubernetes: `Cacher` in staging/src/k8s.io/apiserver/pkg/storage/cacher/cacher.go. It has one etcd watch
+ * for each resource, and kubelab has one for all (ADR 0001).
+ *
+ * Invariants
+ *   CACHE-1  `revision` never decreases while the cache is synced
+ *   CACHE-2  when `revision` is R, every cache has exactly the objects that the store had at revision R
+ */
 import {
   assertShared,
   type Clock,
@@ -34,12 +49,6 @@ interface RevisionWaiter {
   readonly resolve: (reached: boolean) => void;
 }
 
-/**
- * An in-memory copy of the store's `/registry/`, updated by a single watch.
- * Invariants
- *   CACHE-1  `revision` never decreases while the cache is synced
- *   CACHE-2  when `revision` is R, every cache has exactly the objects that the store had at revision R
- */
 export class WatchCache {
   readonly #store: Store;
   readonly #clock: Clock;

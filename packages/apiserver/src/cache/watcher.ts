@@ -1,3 +1,14 @@
+/**
+ * One client's watch. The watch cache calls `offer` for each change, and the connection reads the queued
+ * events with `take`, at its own pace. A client that falls too far behind is disconnected, so it cannot delay
+ * the others. It then resumes from its last `resourceVersion`.
+ *
+ * `Change.seenBy` applies the watch's selectors. An object that starts to match is reported as ADDED, and one
+ * that stops matching as DELETED.
+ *
+ * In Kubernetes: `cacheWatcher` and `convertToWatchEvent` in
+ * staging/src/k8s.io/apiserver/pkg/storage/cacher/cache_watcher.go.
+ */
 import type { ApiError, Status } from '@kubelab/api';
 import type { CacheEntry, WatchEventType } from './entry.ts';
 import type { CacheEvent } from './history.ts';

@@ -1,3 +1,17 @@
+/**
+ * Authentication: finds out who has sent a request. `authenticate` tries the headers of a trusted proxy, the
+ * client certificate and the bearer token, in that order. A request without credentials comes from
+ * `system:anonymous`, if that is allowed.
+ *
+ * The result is mainly a name and a list of groups, because Kubernetes has no objects for users. Each kind of
+ * token has its own `TokenAuthenticator`.
+ *
+ * In Kubernetes: `Config.New` in pkg/kubeapiserver/authenticator/config.go, and `WithAuthentication` in
+ * staging/src/k8s.io/apiserver/pkg/endpoints/filters/authentication.go.
+ *
+ * Invariants
+ *   S1 a request whose credentials are all invalid gets 401, and is never anonymous
+ */
 import { errors } from '@kubelab/api';
 import { attempt, type Clock } from '@kubelab/component-base';
 import { anonymous, authenticated, type User } from '../core/user.ts';
@@ -42,11 +56,6 @@ export interface FrontProxy {
   userOf(request: Pick<ApiRequest, 'peer' | 'headers' | 'valuesOf'>): User | undefined;
 }
 
-/**
- * Determines the user of a request: from a trusted proxy's headers, by certificate, or by token; otherwise it is `system:anonymous`.
- * Invariants
- *   S1 a request whose credentials are all invalid gets 401, and is never anonymous
- */
 export class Authenticator {
   /** The token audiences that identify the API server itself. */
   readonly audiences: readonly string[];

@@ -1,3 +1,13 @@
+/**
+ * Plans one step of a Deployment's rollout. A Deployment creates no pods itself. It has one ReplicaSet for
+ * each version of its pod template, and changes their sizes.
+ *
+ * Start reading at `planDeployment`. If the Deployment is paused or has been scaled, it only resizes the
+ * existing ReplicaSets. Otherwise it takes one step of the strategy, RollingUpdate (rolling.ts) or Recreate.
+ * Nothing here does I/O: controller.ts writes the plan, and the resulting changes trigger the next step.
+ *
+ * In Kubernetes: `syncDeployment` in pkg/controller/deployment/deployment_controller.go.
+ */
 import {
   type DeploymentStatus,
   isPodTerminal,

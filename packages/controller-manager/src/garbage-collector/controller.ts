@@ -1,5 +1,13 @@
 /**
- * Garbage collector — deletes objects whose owners are gone, and carries out foreground and orphaning deletions.
+ * The garbage collector deletes an object when all of its owners (`metadata.ownerReferences`) are gone. That
+ * is why deleting a Deployment also deletes its ReplicaSets and pods. It also carries out the two other kinds
+ * of deletion: a foreground deletion deletes the dependents first, and an orphaning one keeps them.
+ *
+ * monitors.ts watches all resources, and graph.ts records who owns what. Start reading at `reconcile`. The
+ * graph may be outdated, so an owner's absence is confirmed with the API server before anything is deleted.
+ *
+ * In Kubernetes: `attemptToDeleteItem` in pkg/controller/garbagecollector/garbagecollector.go.
+ *
  * Reads: the metadata of everything that can be deleted (own graph), the object and its owners (live, or as a write's precondition).
  * Writes: deletions, ownerReferences, the finalizers `foregroundDeletion` and `orphan`.
  * Invariants

@@ -1,7 +1,12 @@
+/**
+ * Finds the resources that the API serves, so that the garbage collector can watch new ones. It does not read
+ * the API groups again that have not changed.
+ *
+ * In Kubernetes: `Sync` and `GetDeletableResources` in pkg/controller/garbagecollector/garbagecollector.go.
+ */
 import type { KubeClient } from '@kubelab/client';
 import { discover, type Discovery } from '../shared/discovery.ts';
 
-/** Repeats discovery without reading the API groups again that have not changed. */
 export class DiscoveryCache {
   readonly #client: Pick<KubeClient, 'raw'>;
   /** The responses by path, for each API group. */

@@ -1,3 +1,14 @@
+/**
+ * The graph of owners and dependents, by uid. An object only names its owners, so the garbage collector needs
+ * this graph to find the dependents of a deleted object. Each change returns the uids to check again.
+ *
+ * In Kubernetes: `node` in pkg/controller/garbagecollector/graph.go, and `processGraphChanges` in
+ * pkg/controller/garbagecollector/graph_builder.go.
+ *
+ * Invariants
+ *   GC-1  the dependents of a uid are exactly the graph nodes that name it as an owner, whether or not that owner
+ *         was ever seen
+ */
 import type { KubeObject, ObjectMeta, OwnerReference, ResourceType } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 
@@ -33,12 +44,6 @@ function stateOf(metadata: Cached<ObjectMeta>): NodeState {
   return metadata.finalizers?.includes(FOREGROUND) === true ? 'waits-for-dependents' : 'terminating';
 }
 
-/**
- * The graph of owners and dependents by uid. Every change returns the uids that have to be checked again.
- * Invariant
- *   GC-1  the dependents of a uid are exactly the graph nodes that name it as an owner, whether or not that owner
- *         was ever seen
- */
 export class OwnerGraph {
   readonly #nodes = new Map<string, GraphNode>();
   readonly #dependents = new Map<string, Set<string>>();

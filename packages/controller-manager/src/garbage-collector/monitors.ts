@@ -1,3 +1,10 @@
+/**
+ * Watches every resource that can be deleted, including custom resources, and updates the graph of owners.
+ * Only the necessary metadata of each object is kept. `follow` starts and stops watches when the resources
+ * that the API serves change.
+ *
+ * In Kubernetes: `syncMonitors` in pkg/controller/garbagecollector/graph_builder.go.
+ */
 import {
   ControllerRevision,
   CronJob,
@@ -68,7 +75,6 @@ interface Monitor {
   readonly stop: () => void;
 }
 
-/** Watches every resource that can be deleted, and updates the graph. Only the necessary metadata of each object is kept. */
 export class Monitors {
   readonly #deps: ControllerDeps;
   readonly #options: MonitorsOptions;

@@ -1,3 +1,10 @@
+/**
+ * Decides what to do with an object, given the state of each of its owners: keep it, remove its references to
+ * some owners, or delete it. Nothing here does I/O.
+ *
+ * In Kubernetes: `classifyReferences` and `attemptToDeleteItem` in
+ * pkg/controller/garbagecollector/garbagecollector.go.
+ */
 import type { GraphNode } from './graph.ts';
 
 /**

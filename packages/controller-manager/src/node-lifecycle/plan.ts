@@ -1,3 +1,11 @@
+/**
+ * Computes the conditions and taints that a node should have. A problem such as memory pressure gives it a
+ * NoSchedule taint, which keeps new pods away. A node that is not ready or unreachable also gets a NoExecute
+ * taint, which evicts its pods. Nothing here does I/O.
+ *
+ * In Kubernetes: `doNoScheduleTaintingPass` and `doNoExecuteTaintingPass` in
+ * pkg/controller/nodelifecycle/node_lifecycle_controller.go.
+ */
 import { getCondition, type Node, type NodeCondition, setCondition, type Taint } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 

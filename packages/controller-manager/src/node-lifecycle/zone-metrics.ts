@@ -1,3 +1,8 @@
+/**
+ * Reports the size and health of each zone, and counts the nodes that were tainted to evict their pods.
+ *
+ * In Kubernetes: pkg/controller/nodelifecycle/metrics.go.
+ */
 import { counter, gauge, type Metrics } from '@kubelab/component-base';
 import { type CachedNode, readiness } from './plan.ts';
 import { isCounted, zoneOf } from './zones.ts';

@@ -1,4 +1,11 @@
-/** Failure zones. If many nodes in a zone go silent at once, the cause is probably the network, so eviction slows down or stops. */
+/**
+ * Limits how fast the nodes of a zone get eviction taints. If many nodes in a zone go silent at once, the
+ * cause is probably the network, and their pods are still running. Eviction then slows down or stops.
+ * `zonesOf` determines each zone's state and rate, and `ZonePace` enforces the rate.
+ *
+ * In Kubernetes: `ComputeZoneState` and `handleDisruption` in
+ * pkg/controller/nodelifecycle/node_lifecycle_controller.go.
+ */
 import type { ControllerManagerFlags } from '../flags.ts';
 import { readiness, type CachedNode } from './plan.ts';
 

@@ -1,6 +1,10 @@
 /**
- * ReplicaSet controller — keeps spec.replicas live pods that match the selector. `plan.ts` decides how many to create and which to delete,
- * and `shared/owned-pods.ts` does it.
+ * The ReplicaSet controller keeps `spec.replicas` pods that match a selector. It does not react to single
+ * events: each `reconcile` counts the pods again, so it does not matter why one is missing. plan.ts decides
+ * how many to create and which to delete, and shared/owned-pods.ts does it.
+ *
+ * In Kubernetes: `syncReplicaSet` in pkg/controller/replicaset/replica_set.go.
+ *
  * Reads: replicasets, pods (cache). Writes: pods, replicasets/status.
  * Invariants
  *   RS-1  a pod belongs to the set if its controllerRef has the set's uid and the selector matches; matching orphans are adopted, and

@@ -1,3 +1,18 @@
+/**
+ * Finds, creates and deletes the pods of an owner, such as a ReplicaSet or a Job. `claim` adopts the matching
+ * pods that have no controller, and releases those that no longer match.
+ *
+ * A controller's cache shows a new pod only some time after it was created. A controller that counted in
+ * between would create the pod again. `create` and `remove` therefore record expectations, and the controller
+ * waits until `areMet` says that the cache has caught up.
+ *
+ * In Kubernetes: `ClaimPods` in pkg/controller/controller_ref_manager.go, and `ControllerExpectations` and
+ * `RealPodControl` in pkg/controller/controller_utils.go.
+ *
+ * Invariants
+ *   EXP-2  after a create or delete of an owner's pods, `areMet` is false until the cache shows the change or
+ *          the request fails
+ */
 import {
   controllerOf,
   isStatus,
@@ -29,12 +44,6 @@ export interface PodOwners<O extends KubeObject> {
   readonly finalizer?: string;
 }
 
-/**
- * The pods of one kind of owner. Creates and deletes them without repeating requests whose result is not in the cache yet.
- * Invariant
- *   EXP-2  after a create or delete of an owner's pods, `areMet` is false until the cache shows the change or
- *          the request fails
- */
 export class OwnedPods<O extends KubeObject> {
   readonly #deps: ControllerDeps;
   readonly #of: PodOwners<O>;

@@ -1,3 +1,9 @@
+/**
+ * Decides how long a pod may stay on a node with NoExecute taints. If the pod does not tolerate one of them,
+ * it is evicted at once. Otherwise the shortest `tolerationSeconds` applies, and without one the pod stays.
+ *
+ * In Kubernetes: `getMinTolerationTime` in pkg/controller/tainteviction/taint_eviction.go.
+ */
 import { type Taint, tolerates, type Toleration } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 
@@ -10,7 +16,7 @@ type CachedToleration = Cached<Toleration>;
  */
 export type Stay = 'now' | 'forever' | { readonly ms: number };
 
-/** Returns how long a pod with these tolerations may stay on a node with these NoExecute taints (upstream's `getMinTolerationTime`). */
+/** Returns how long a pod with these tolerations may stay on a node with these NoExecute taints. */
 export function stayUnder(taints: readonly CachedTaint[], tolerations: readonly CachedToleration[]): Stay {
   let shortestMs = Number.POSITIVE_INFINITY;
   for (const taint of taints) {

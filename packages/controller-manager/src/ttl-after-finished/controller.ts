@@ -1,5 +1,11 @@
 /**
- * TTL-after-finished controller — deletes finished Jobs and their pods after their TTL.
+ * The TTL-after-finished controller deletes a finished Job, and so its pods, when
+ * `spec.ttlSecondsAfterFinished` has passed. It is a complete controller in a few lines: `watch` turns
+ * changes into keys, and `reconcile` handles one key. The passing of time causes no event, so it asks to be
+ * called again.
+ *
+ * In Kubernetes: `processJob` in pkg/controller/ttlafterfinished/ttlafterfinished_controller.go.
+ *
  * Reads: jobs (cache; live before the deletion). Writes: job deletions.
  */
 import { Job } from '@kubelab/api';

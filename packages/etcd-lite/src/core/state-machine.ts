@@ -1,3 +1,15 @@
+/**
+ * The state that Raft replicates, such as keys, leases and users. Every member passes the same committed
+ * requests to `apply` in the same order. The result depends on nothing but the log, not even on the time, so
+ * all members reach the same state.
+ *
+ * In etcd: `uberApplier` in server/etcdserver/apply/uber_applier.go.
+ *
+ * Invariants
+ *   SM-1  a request is applied completely, or fails with no effect
+ *   SM-2  one applied request creates at most one revision
+ *   SM-3  a request is valid only in the term it was proposed in, so it is never applied under a later leader
+ */
 import { assert } from '@kubelab/component-base';
 import type { Init } from '@kubelab/rpc';
 import {
@@ -35,13 +47,6 @@ export interface State {
   readonly members: ReplicatedMembers;
 }
 
-/**
- * The replicated state, which depends on nothing but the log.
- * Invariants
- *   SM-1  a request is applied completely, or fails with no effect
- *   SM-2  one applied request creates at most one revision
- *   SM-3  a request is valid only in the term it was proposed in, so it is never applied under a later leader
- */
 export class StateMachine {
   state: State = {
     store: new MvccStore(),

@@ -1,3 +1,13 @@
+/**
+ * etcd's KV service, with which clients read and write keys. Each request is validated first. A write is
+ * proposed to Raft, and answered when this member has applied it.
+ *
+ * A read does not go through the log. By default it is linearizable: it waits until this member has applied
+ * everything that was committed when the read began. A `serializable` read does not wait, so it may be stale.
+ *
+ * In etcd: `kvServer` in server/etcdserver/api/v3rpc/key.go, and `Range`, `Put` and `Txn` in
+ * server/etcdserver/v3_server.go.
+ */
 import type { Init, ServerStream } from '@kubelab/rpc';
 import {
   AlarmAction,
@@ -35,7 +45,6 @@ import { nextTurn } from '../slices.ts';
 import type { AuthInfo } from '../wire.ts';
 import { header, withHeader } from './header.ts';
 
-/** etcd's KV service. Requests are validated first, and reads are linearizable unless the request sets `serializable`. */
 export function kvService(member: Member) {
   const { machine, auth } = member;
 

@@ -1,3 +1,9 @@
+/**
+ * Receives Raft messages. Each other member opens a long-lived stream to this one, and sends its messages in
+ * batches. Only the newest stream of each member is used.
+ *
+ * In etcd: `streamReader` in server/etcdserver/api/rafthttp/stream.go. The protocol is kubelab's own.
+ */
 import { counter, type Metrics } from '@kubelab/component-base';
 import { acceptMessages, type MessageSocket, RpcError, refuseUpgrade, type Upgrade } from '@kubelab/rpc';
 import { raftMessagesCodec } from '../wire.ts';
@@ -12,7 +18,6 @@ const RECEIVED = counter('etcd_network_peer_received_bytes_total', 'Bytes of mes
   'From',
 ]);
 
-/** Accepts the other members' streams of Raft messages. Only the newest stream of each member is used. */
 export class PeerStreams {
   readonly #peerListener: PeerListener;
   readonly #streams = new Map<string, MessageSocket>();

@@ -1,3 +1,21 @@
+/**
+ * The write-ahead log (WAL), which keeps Raft's entries and hard state on disk. A member acknowledges an
+ * entry only after it is here, so a committed write survives a crash. Each `append` writes one record with a
+ * checksum, one call at a time. `release` deletes the files (segments) that a checkpoint has made
+ * unnecessary.
+ *
+ * Segments are preallocated at their full size. The next segment is created when the current one is half
+ * full. If the disk has no room for it, `isFull` becomes true while half a segment is still free, so the
+ * member can reject clients' writes and continue with everything else. A record that does not fit waits for
+ * space (`isWaiting`), and is then written again from the beginning.
+ *
+ * In etcd: `WAL` and its `Save` in server/storage/wal/wal.go. The file format is kubelab's own.
+ *
+ * Invariants
+ *   WAL-1  when `append` has returned undefined or its promise has resolved, its record is durable
+ *   WAL-2  a record is started only when the one before it has been written
+ *   WAL-3  a crash loses at most the record being written; anything else that is missing or changed is detected
+ */
 import { join } from 'node:path';
 import { assert, type Disk, type DiskFile } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
@@ -27,17 +45,6 @@ export interface WalOptions {
   readonly pauseWhileFull?: () => Promise<void>;
 }
 
-/**
- * The write-ahead log. One record per `append`, one `append` at a time.
- * Invariants
- *   WAL-1  when `append` has returned undefined or its promise has resolved, its record is durable
- *   WAL-2  a record is started only when the one before it has been written
- *   WAL-3  a crash loses at most the record being written; anything else that is missing or changed is detected
- *
- * Segments are preallocated at their full size. The next segment is created when the current one is half full. If the disk has no room
- * for it, `isFull` becomes true while half a segment is still free, so the member can reject clients' writes and continue with
- * everything else. A record that does not fit waits for space (`isWaiting`), and is then written again from the beginning.
- */
 export class Wal {
   readonly #options: WalOptions;
   readonly #segmentBytes: number;

@@ -1,3 +1,10 @@
+/**
+ * Finds the Service ports that have changed since the last sync, and compiles only those. The cost of an
+ * update therefore depends little on the number of Services. Start reading at `changeScript`.
+ *
+ * In Kubernetes: `ServiceChangeTracker` in pkg/proxy/servicechangetracker.go, and the partial sync in
+ * pkg/proxy/nftables/proxier.go.
+ */
 import { compileRules, cachedPortRules, type PortRules, type ProxySettings } from './nftables.ts';
 import { diffScript, type MapSpec, type RuleSet } from './ruleset.ts';
 import type { ServicePort } from '@kubelab/api/service-ports';

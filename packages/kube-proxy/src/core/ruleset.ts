@@ -1,6 +1,8 @@
 /**
  * Represents the objects of one nftables table as data, and turns the difference between two tables into a script for `nft -f`. The kernel
  * applies the script as one transaction. Applying only the difference preserves the kernel's session affinity state.
+ *
+ * In Kubernetes: the `knftables.Transaction` that `syncProxyRules` builds in pkg/proxy/nftables/proxier.go.
  */
 export interface RuleSet {
   /** The rules of each chain in order. If the first one starts with `type `, the chain is a base chain. */

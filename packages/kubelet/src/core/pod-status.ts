@@ -1,5 +1,11 @@
 /**
- * Derives a pod's status from the state of its containers. Upstream: `generateAPIPodStatus`, `getPhase`, `status/generate.go`.
+ * Derives a pod's status from the state of its containers and probes: the phase, such as Running, the
+ * conditions, such as Ready, and the status of each container. Start reading at `podStatus`. Nothing here
+ * does I/O.
+ *
+ * In Kubernetes: `generateAPIPodStatus` and `getPhase` in pkg/kubelet/kubelet_pods.go, and the conditions in
+ * pkg/kubelet/status/generate.go.
+ *
  * Invariants
  *   STATUS-1  a pod never leaves a terminal phase
  *   STATUS-2  a condition's transition time changes only together with its status

@@ -1,12 +1,18 @@
+/**
+ * The interface between the kubelet, which starts no container itself, and a container runtime. It follows
+ * the Container Runtime Interface (CRI), so that both Docker and CRI runtimes can implement it. A pod is a
+ * sandbox, which holds the shared namespaces, and the containers that run in it.
+ *
+ * Ids are the runtime's own, without a scheme. A call for an object that no longer exists throws a
+ * `RuntimeError` with the reason `not-found`, except for stop and remove, which succeed.
+ *
+ * In Kubernetes: `RuntimeService` and `ImageService` in
+ * staging/src/k8s.io/cri-api/pkg/apis/runtime/v1/api.proto.
+ */
 import type { Duplex, Readable, Writable } from 'node:stream';
 import type { DnsConfig } from '@kubelab/api/pod-dns';
 import type { TerminalSize } from '@kubelab/streams';
 
-/**
- * The interface between the kubelet and a container runtime. It follows upstream's CRI (`runtime.v1`), so that both Docker and CRI runtimes
- * can implement it. Ids are the runtime's own, without a scheme. Calls for an object that no longer exists throw a `RuntimeError` with the
- * reason `not-found`, except for stop and remove, which succeed.
- */
 export interface Runtime {
   /** The scheme of container ids in a pod's status: `docker://<id>`. */
   readonly scheme: string;

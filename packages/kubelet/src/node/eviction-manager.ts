@@ -1,9 +1,14 @@
 /**
- * The kubelet evicts a running pod (reason `Evicted`) in two cases:
- * - The node is short of memory, disk, inodes or process ids. `core/eviction.ts` chooses the pod and builds the message.
- * - The pod has written more than its own limits allow: `core/eviction-for-storage.ts`.
- * A new pod that is rejected while the node is short of these resources also gets the reason `Evicted`: `pods/admit-pod.ts`.
- * Evictions by other components, such as for taints and preemption, are listed in `core/why/eviction.ts` of `inspect`.
+ * Node-pressure eviction: the kubelet stops pods before the node runs out of a resource. Start reading at
+ * `#pass`. A running pod is evicted, with the reason `Evicted`, in two cases:
+ *
+ * - The node is short of memory, disk, inodes or process ids. core/eviction.ts chooses the pod.
+ * - The pod has written more than its own limits allow (core/eviction-for-storage.ts).
+ *
+ * A new pod that pods/admit-pod.ts rejects during such a shortage gets the same reason. Evictions by other
+ * components, such as for taints and preemption, are listed in core/why/eviction.ts of `inspect`.
+ *
+ * In Kubernetes: `synchronize` in pkg/kubelet/eviction/eviction_manager.go.
  */
 import { counter, logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';

@@ -1,4 +1,13 @@
-/** The reasons for which the kubelet rejects a pod, in the order in which they are checked. */
+/**
+ * Decides whether the node accepts a new pod. The kubelet repeats some of the scheduler's checks, because the
+ * scheduler may have had outdated data, and some pods bypass it. A rejected pod fails and is not moved to
+ * another node: its controller has to create a new one.
+ *
+ * If a critical pod lacks resources, other pods are preempted for it. Start reading at `admitPod`.
+ *
+ * In Kubernetes: `predicateAdmitHandler` in pkg/kubelet/lifecycle/predicate.go, and
+ * `CriticalPodAdmissionHandler` in pkg/kubelet/preemption/preemption.go.
+ */
 import { Node, podQosClass } from '@kubelab/api';
 import { admit, type Refusal, shortages } from '../core/admission.ts';
 import { isCritical, pressureRefusal } from '../core/eviction.ts';

@@ -1,3 +1,12 @@
+/**
+ * Carries out the plan from core/plan-pod.ts. `carryOut` waits for the pod's volumes, stops containers,
+ * creates the sandbox, which holds the pod's network namespace, and starts containers.
+ *
+ * A step that fails is reported and tried again in a later pass. `mayStart` delays the restart of a container
+ * that keeps exiting, which users see as `CrashLoopBackOff`.
+ *
+ * In Kubernetes: `SyncPod` and `doBackOff` in pkg/kubelet/kuberuntime/kuberuntime_manager.go.
+ */
 import { traced } from '@kubelab/client';
 import { lacksCniPlugin } from '@kubelab/api';
 import { counter, errorMessage } from '@kubelab/component-base';

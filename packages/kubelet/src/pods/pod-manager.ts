@@ -1,3 +1,17 @@
+/**
+ * Runs one worker (pod-worker.ts) for each pod of this node, and passes changes on to it. Pods come from the
+ * API server and from static pod manifests. Changes of their containers come from the runtime.
+ *
+ * Containers outlive the kubelet, so after a restart it adopts those that are still running. Containers whose
+ * pod no longer exists (orphans) are removed. Start reading at `run` and `#update`.
+ *
+ * In Kubernetes: `syncLoopIteration` and `HandlePodAdditions` in pkg/kubelet/kubelet.go, and
+ * `HandlePodCleanups` in pkg/kubelet/kubelet_pods.go.
+ *
+ * Invariants
+ *   MANAGER-1  no container is started or removed before both the API's pods and the runtime's containers are known
+ *   MANAGER-2  if a reset restores a pod with the same UID, the pod starts again once its earlier containers have been removed
+ */
 import { isMirrorPod, MEMBERS_SCHEDULER, objectKey, Pod } from '@kubelab/api';
 import type { DeepReadonly, Informer } from '@kubelab/client';
 import { contain, logFailure } from '@kubelab/component-base';
@@ -17,12 +31,6 @@ import { stopContainers } from './stop-pod.ts';
 
 const RELIST_MS = 10_000;
 
-/**
- * Runs one worker for each pod that is bound to this node or exists in its runtime.
- * Invariants
- *   MANAGER-1  no container is started or removed before both the API's pods and the runtime's containers are known
- *   MANAGER-2  if a reset restores a pod with the same UID, the pod starts again once its earlier containers have been removed
- */
 export class PodManager {
   readonly #deps: PodDeps;
   readonly #pods: Informer<Pod>;

@@ -1,3 +1,11 @@
+/**
+ * What a worker knows about its pod: the spec (the desired state), a snapshot of its containers from the
+ * runtime (the actual state), and the last reported status. The steps of a sync pass read and update it.
+ * Start reading at `readSnapshot` and `reportStatus`.
+ *
+ * In Kubernetes: `podSyncStatus` in pkg/kubelet/pod_workers.go. The snapshot is `PodStatus` in
+ * pkg/kubelet/container/runtime.go.
+ */
 import { isPodTerminal, podQosClass } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { histogram } from '@kubelab/component-base';
@@ -32,10 +40,6 @@ const START_DURATION = histogram(
 
 type Observed = Omit<PodStatusInput, 'previous' | 'nowMs' | 'qosClass'>;
 
-/**
- * What a worker knows about its pod: the spec, a snapshot from the runtime, and the last reported status.
- * The steps of a pass read and update it.
- */
 export class PodState {
   /** The pod with the resources that the node has allocated to it. This is the version that the node runs. */
   pod: PodObject;

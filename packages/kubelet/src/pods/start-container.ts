@@ -1,3 +1,12 @@
+/**
+ * Turns one container of a pod's spec into a running container. `containerConfig` resolves its environment,
+ * mounts, resources and security settings, `startContainer` has the runtime create and start it, and
+ * `postStart` runs its hook. If a step fails, its `StartError` becomes the reason that `kubectl get pods`
+ * shows.
+ *
+ * In Kubernetes: `startContainer` and `generateContainerConfig` in
+ * pkg/kubelet/kuberuntime/kuberuntime_container.go.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, must, TIMER_MS_MAX } from '@kubelab/component-base';

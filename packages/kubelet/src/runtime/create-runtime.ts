@@ -1,3 +1,10 @@
+/**
+ * Selects the implementation of core/runtime.ts: a CRI runtime such as containerd, Docker, or the hollow
+ * runtime, which only simulates containers.
+ *
+ * In Kubernetes: `PreInitRuntimeService` in pkg/kubelet/kubelet.go. It only supports CRI, so Docker needs the
+ * adapter cri-dockerd there.
+ */
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import type { KubeletContext } from '../context.ts';
 import type { Runtime } from '../core/runtime.ts';

@@ -1,6 +1,12 @@
 /**
- * Cache — the nodes and their pods, as the scheduler assumes them to be: the state reported by the watch, plus scheduling decisions that
- * the watch has not reported yet (assumed pods). Scheduling a pod is synchronous, so the cache itself serves as upstream's snapshot.
+ * The scheduler's view of the nodes and their pods. It combines what the watch has reported with the pods
+ * that the scheduler has placed but not yet seen bound (assumed pods). Without those, the next pod could be
+ * given the same room. `assume` adds such a pod, `setPod` confirms it, and `forget` removes it if its binding
+ * fails.
+ *
+ * In Kubernetes: `cacheImpl`, with `AssumePod` and `ForgetPod`, in pkg/scheduler/backend/cache/cache.go. It
+ * takes a snapshot for each scheduling cycle. kubelab needs none, because its cycle is synchronous.
+ *
  * Invariants
  *   SCHED-2  a pod is on one node at most, and the node's resource totals include it exactly once
  *   SCHED-3  an assumed pod reserves its resources until the watch shows it bound or deleted, or the binding is

@@ -1,9 +1,13 @@
 /**
- * The scheduler's plugin framework. Plugins are also called rules. The extension points are upstream's: PreFilter, Filter, Score, PreBind
- * and Bind.
+ * The interfaces of the scheduler's plugins, which are also called rules. A `FilterPlugin` says whether a pod
+ * can run on a node, and a `ScorePlugin` says how good that node is. A `PreBindPlugin` prepares volumes or
+ * devices, and a `BindPlugin` tells the API server. A `Profile` lists the plugins for one scheduler name.
  *
- * Unlike upstream, PreFilter and Filter are one function, `filter`. It runs once for each pod, computes any cluster-wide state, and returns
- * a function that checks a single node.
+ * Kubernetes' extension points PreFilter and Filter are one function here, `filter`. It runs once for each
+ * pod, computes any cluster-wide state, and returns a function that checks a single node.
+ *
+ * In Kubernetes: `FilterPlugin`, `ScorePlugin`, `PreBindPlugin` and `BindPlugin` in
+ * staging/src/k8s.io/kube-scheduler/framework/interface.go.
  */
 import type {
   CSIDriver,

@@ -1,6 +1,14 @@
 /**
- * Preemption (upstream's DefaultPreemption, a PostFilter plugin): selects a node and the lower-priority pods to remove from it. This file
- * is pure; `shell/preempt.ts` deletes the pods. PodDisruptionBudgets are respected where possible.
+ * Plans a preemption: when a pod fits no node, it finds pods of lower priority (victims) whose eviction would
+ * make room. PodDisruptionBudgets are respected where possible.
+ *
+ * `planPreemption` tries several nodes. On each, `victimsOn` removes all pods of lower priority, and puts
+ * back as many as the room allows. `compareCandidates` then picks the node with the least harm. Nothing here
+ * does I/O: shell/preempt.ts deletes the victims.
+ *
+ * In Kubernetes: `SelectVictimsOnNode` in
+ * pkg/scheduler/framework/plugins/defaultpreemption/default_preemption.go, and `pickOneNodeForPreemption` in
+ * pkg/scheduler/framework/preemption/preemption.go.
  */
 import {
   type DeepReadonly,

@@ -1,3 +1,11 @@
+/**
+ * Lists the filter plugins, in Kubernetes' order. A pod can only run on a node that passes all of them.
+ *
+ * The order matters, because only the first filter that rejects a node is reported. The list starts with
+ * cheap filters that check conditions that preemption cannot change.
+ *
+ * In Kubernetes: `getDefaultPlugins` in pkg/scheduler/apis/config/v1/default_plugins.go.
+ */
 import type { FilterPlugin } from '../core/framework.ts';
 import { interPodAffinity } from './inter-pod-affinity.ts';
 import { nodeAffinity } from './node-affinity.ts';
@@ -12,10 +20,6 @@ import { volumeBinding } from './volume-binding.ts';
 import { volumeRestrictions } from './volume-restrictions.ts';
 import { volumeZone } from './volume-zone.ts';
 
-/**
- * The filter plugins, in upstream's order. The order matters, because only the first filter that rejects a node is reported. The list
- * starts with cheap filters that check conditions that preemption cannot change.
- */
 export const filters: readonly FilterPlugin[] = [
   nodeUnschedulable,
   nodeName,

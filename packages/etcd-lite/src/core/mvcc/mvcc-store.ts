@@ -1,3 +1,20 @@
+/**
+ * Stores keys with their history, which is called multi-version concurrency control (MVCC). A write never
+ * replaces a value. It adds a version with the next revision, a counter for the whole store, and a deletion
+ * adds a tombstone. Kubernetes shows a revision as `resourceVersion`.
+ *
+ * The history lets `range` read the store as it was at an earlier revision, and lets a watch catch up with
+ * `changesSince`. `compact` discards the history before a revision. All changes of one transaction
+ * (`MvccTxn`) share a revision, and are numbered within it by `sub`.
+ *
+ * In etcd: `store` in server/storage/mvcc/kvstore.go, and `keyIndex` in server/storage/mvcc/key_index.go.
+ * etcd keeps the values in a bbolt file, and etcd-lite keeps them in memory.
+ *
+ * Invariants
+ *   MVCC-1  a key's versions have strictly ascending revisions
+ *   MVCC-2  the revision grows by exactly one with each transaction that changes anything
+ *   MVCC-3  the log holds every change at or after the compaction revision, in order, and nothing else
+ */
 import { assert } from '@kubelab/component-base';
 import { EMPTY_BYTES } from '@kubelab/rpc';
 import type { LeaseId } from '@kubelab/rpc/etcd';
@@ -26,14 +43,6 @@ export interface Page {
   readonly next: KeyText | undefined;
 }
 
-/**
- * The versioned keys. Every write has a revision; all changes in a transaction share one revision and are numbered within
- * it by `sub`.
- * Invariants
- *   MVCC-1  a key's versions have strictly ascending revisions
- *   MVCC-2  the revision grows by exactly one with each transaction that changes anything
- *   MVCC-3  the log holds every change at or after the compaction revision, in order, and nothing else
- */
 export class MvccStore {
   #revision = FIRST_REVISION;
   #compactRevision = -1;

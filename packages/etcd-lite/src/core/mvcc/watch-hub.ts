@@ -1,3 +1,16 @@
+/**
+ * Delivers changes to the clients that watch a range of keys. A synced watcher gets each change from
+ * `publish` as soon as it is applied. One that starts in the past, or reads too slowly, is served by
+ * `catchUp` from the store's history until it is synced. The history therefore replaces a queue for each
+ * client.
+ *
+ * In etcd: `watchableStore`, with `notify` and `syncWatchers`, in server/storage/mvcc/watchable_store.go.
+ *
+ * Invariants
+ *   WATCH-1  a watcher gets each matching change exactly once, in revision order, and a revision is never split
+ *   WATCH-2  a watcher that needs a compacted revision is cancelled, so it never sees a gap
+ *   WATCH-3  nothing below a watcher's start revision is delivered, even if the start revision is in the future
+ */
 import { type Event, EventType, type KeyValue, WatchFilter } from '@kubelab/rpc/etcd';
 import { isTombstone, type KeyVersion } from './key-version.ts';
 import { isInRange, type KeyRange } from './keys.ts';
@@ -28,14 +41,6 @@ export interface WatchSink {
 const CATCH_UP_CHANGES_MAX = 2000;
 const CATCH_UP_EVENTS_MAX = 500;
 
-/**
- * Delivers changes to watchers. A synced watcher gets each change when it is applied; a watcher that has fallen behind reads the history
- * from its own position. There is no queue for slow clients: the history serves as one.
- * Invariants
- *   WATCH-1  a watcher gets each matching change exactly once, in revision order, and a revision is never split
- *   WATCH-2  a watcher that needs a compacted revision is cancelled, so it never sees a gap
- *   WATCH-3  nothing below a watcher's start revision is delivered, even if the start revision is in the future
- */
 export class WatchHub {
   readonly #store: () => MvccStore;
   readonly #syncedKeys = new Map<string, Set<Watcher>>();

@@ -1,3 +1,14 @@
+/**
+ * Tracks this member's write requests from proposal to response. Raft does not report what became of a
+ * proposal, so `propose` gives each request an id, and `applied` answers it when an entry with that id comes
+ * back from the log.
+ *
+ * A proposal is valid only in the term in which it was made (SM-3). Once an entry of a later term has been
+ * applied, a pending proposal can no longer take effect, so its request is proposed again. Clients therefore
+ * see a leader failure as a delay, not as an error. That is kubelab's own: etcd lets such a request time out.
+ *
+ * In etcd: `processInternalRaftRequestOnce` in server/etcdserver/v3_server.go.
+ */
 import { ChurnMap, type Clock, type Timer } from '@kubelab/component-base';
 import type { Init } from '@kubelab/rpc';
 import type { ProposalOutcome } from 'raft-consensus';
@@ -32,11 +43,6 @@ interface Waiter {
 /** The maximum number of pending requests. Further requests are rejected with etcd's "too many requests" error. */
 const WAITERS_MAX = 5000;
 
-/**
- * Tracks this member's requests from proposal to response. A proposal is valid only in the term in which it was made (SM-3). Once an entry
- * of a later term has been applied, a pending proposal can no longer take effect, so its request is proposed again. Clients therefore see a
- * leader failure as a delay, not as an error.
- */
 export class Proposals {
   readonly #options: ProposalsOptions;
   readonly #waiters = new ChurnMap<number, Waiter>();

@@ -1,3 +1,19 @@
+/**
+ * Connects Raft, which does no I/O, to the clock, the disk, the network and the state machine. It takes each
+ * batch of work (a `Ready`) from Raft, sends its messages, writes its entries to the log, and applies the
+ * committed ones.
+ *
+ * That loop is divided in two, because disks can be slow: `#take` goes on sending messages while `#drive`
+ * waits for a write. `wake` decides when the loop runs. Entries that are committed and already on disk are
+ * applied before the next write, or during one.
+ *
+ * In etcd: `raftNode.start` in server/etcdserver/raft.go.
+ *
+ * Invariants
+ *   NODE-1  one write at a time; entries that arrive in the meantime are batched into the next
+ *   NODE-2  Readies are persisted, applied and advanced in the order in which they came
+ *   NODE-3  an entry is applied only after it is in this member's own log on disk
+ */
 import { assert, type Clock, type Timer, Traffic } from '@kubelab/component-base';
 import type { Init } from '@kubelab/rpc';
 import type {
@@ -56,15 +72,6 @@ interface Taken {
   isApplied: boolean;
 }
 
-/**
- * Drives the Raft state machine. `#take` and `#drive` are the loop in the README of `raft-consensus`, divided in two because disks can be
- * slow: Readies are taken, and their messages sent, while an earlier write is in progress. `wake` decides when the loop runs. Entries
- * that are committed and already in the log on disk are applied before the next write, or during one.
- * Invariants
- *   NODE-1  one write at a time; entries that arrive in the meantime are batched into the next
- *   NODE-2  Readies are persisted, applied and advanced in the order in which they came
- *   NODE-3  an entry is applied only after it is in this member's own log on disk
- */
 export class RaftNode {
   readonly #options: RaftNodeOptions;
   /** The Raft `Ready` batches for which `advance` has not been called yet, in order. */
