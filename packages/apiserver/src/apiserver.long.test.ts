@@ -141,7 +141,7 @@ test('kubectl get -w shows each change as it happens', async () => {
   assert.equal(stdout.split('\n').filter((line) => line.startsWith('seen')).length, 2, stdout);
 });
 
-test('A1 no update is lost when eight REST and gRPC clients each increment a counter 100 times', async () => {
+test('WRITE-1 no update is lost when eight REST and gRPC clients each increment a counter 100 times', async () => {
   const increments = 100;
   const clients = [client(lab.url), client(`grpcs://127.0.0.1:${lab.grpcPort}`)];
   const ref = { name: 'counter', namespace: 'default' };
@@ -164,7 +164,7 @@ test('A1 no update is lost when eight REST and gRPC clients each increment a cou
   for (const one of clients) one.close();
 });
 
-test('E1 a write over REST is immediately visible over gRPC, and vice versa', async () => {
+test('CACHE-4 a write over REST is immediately visible over gRPC, and vice versa', async () => {
   const [rest, grpc] = [client(lab.url), client(`grpcs://127.0.0.1:${lab.grpcPort}`)];
   for (let i = 0; i < 50; i++) {
     const ref = { name: `seen-${i}`, namespace: 'default' };
@@ -213,7 +213,7 @@ function codeOf(
   });
 }
 
-test('S1 a client certificate gets 200, a serving certificate or one from another CA gets 401, and no certificate gets 403', async () => {
+test('AUTHN-1 a client certificate gets 200, a serving certificate or one from another CA gets 401, and no certificate gets 403', async () => {
   assert.equal(await codeOf(lab.admin), 200);
   assert.equal(await codeOf({}), 403);
   assert.equal(await codeOf({}, '/version'), 200);
@@ -233,7 +233,7 @@ test('S1 a client certificate gets 200, a serving certificate or one from anothe
   assert.equal(await codeOf({ token: 'garbage' }), 401);
 });
 
-test('S7 TLS versions below 1.2 and plain-text connections are rejected', async () => {
+test('TLS versions below 1.2 and plain-text connections are rejected', async () => {
   assert.match(
     String(
       await codeOf(lab.admin, '/version', {
@@ -247,7 +247,7 @@ test('S7 TLS versions below 1.2 and plain-text connections are rejected', async 
   await assert.rejects(fetch(`http://127.0.0.1:${lab.port}/version`));
 });
 
-test('S1 the gRPC listener rejects a certificate from another CA', async () => {
+test('AUTHN-1 the gRPC listener rejects a certificate from another CA', async () => {
   const foreign = await foreignCertificate('kubernetes-admin', ['system:masters']);
   const bad = createClient(
     { servers: [`grpcs://127.0.0.1:${lab.grpcPort}`], ca: lab.ca, ...foreign, userAgent: 'e2e' },
@@ -273,7 +273,7 @@ test('HTTP/2 and HTTP/1.1 are served on the same port', async () => {
   assert.equal(code, 200);
 });
 
-test('A3 an oversized body gets 413, and the server keeps running', async () => {
+test('SERVE-1 an oversized body gets 413, and the server keeps running', async () => {
   const code = await new Promise((resolve) => {
     const request = httpsRequest(
       `${lab.url}/api/v1/namespaces/default/configmaps`,

@@ -291,7 +291,7 @@ function requestOf(random: Random): { line: string; asked: Asked } {
   return { line: `${pick(random, METHODS)} ${path}${query === '' ? '' : `?${query}`}`, asked };
 }
 
-test(`A3 random requests are answered promptly, never with 500 (rerun with FUZZ_SEED=${SEED} FUZZ_REQUESTS=…)`, async () => {
+test(`SERVE-1 random requests are answered promptly, never with 500 (rerun with FUZZ_SEED=${SEED} FUZZ_REQUESTS=…)`, async () => {
   const random = seededRandom(SEED);
   const prototype = JSON.stringify(Object.getOwnPropertyNames(Object.prototype));
   for (let i = 0; i < REQUEST_COUNT; i++) {

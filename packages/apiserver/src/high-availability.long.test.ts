@@ -18,7 +18,7 @@ function client(...servers: string[]): KubeClient {
   return createClient({ servers, ca: lab.ca, ...lab.admin, userAgent: 'ha' }, deps);
 }
 
-test('E1 a write that one server acknowledged is immediately visible on the other', async () => {
+test('CACHE-4 a write that one server acknowledged is immediately visible on the other', async () => {
   const [one, two] = lab.servers.map((server) => client(server.grpcUrl));
   for (let i = 0; i < 100; i++) {
     const ref = { name: `fresh-${i}`, namespace: 'default' };
@@ -49,7 +49,7 @@ test('both servers are endpoints of the kubernetes Service, and a stopped one is
   one.close();
 });
 
-test('A2 an informer misses no changes while API servers are killed and etcd is restarted', async () => {
+test('CACHE-3 an informer misses no changes while API servers are killed and etcd is restarted', async () => {
   const abort = new AbortController();
   const urls = lab.servers.flatMap((server) => [server.grpcUrl, server.url]);
   const informed = client(...urls);

@@ -13,7 +13,7 @@ const bug = (id: string) => (): never => {
   throw new AssertionError(id);
 };
 
-test('A3 a failed assertion fails only its request, and is counted', async (t) => {
+test('SERVE-1 a failed assertion fails only its request, and is counted', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const count = async () =>
@@ -26,7 +26,7 @@ test('A3 a failed assertion fails only its request, and is counted', async (t) =
   assert.equal(takeInternalErrors(/BODY-1/).length, 1);
 });
 
-test('A3 an index, a selector or a listener that throws does not stop the cache or other watches', async (t) => {
+test('SERVE-1 an index, a selector or a listener that throws does not stop the cache or other watches', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const { cache } = api.server.objects;
@@ -46,7 +46,7 @@ test('A3 an index, a selector or a listener that throws does not stop the cache 
     assert.notEqual(takeInternalErrors(part).length, 0);
 });
 
-test('A3 the server starts even if another program has stored a Service without a spec', async (t) => {
+test('SERVE-1 the server starts even if another program has stored a Service without a spec', async (t) => {
   const store = new MemoryStore();
   const value = Buffer.from(
     '{"kind":"Service","apiVersion":"v1","metadata":{"name":"a","namespace":"default"}}',

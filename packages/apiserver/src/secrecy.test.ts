@@ -14,7 +14,7 @@ function listening(lines: string[]): Logger {
   return { error: keep, warn: keep, info: keep, debug: keep, child: () => listening(lines) };
 }
 
-test('S6 secrets never appear in logs, metrics, events or errors', async (t) => {
+test('secrets never appear in logs, metrics, events or errors', async (t) => {
   const lines: string[] = [];
   const api = await Harness.start({ log: listening(lines) });
   t.after(() => api.stop());

@@ -173,7 +173,7 @@ test('fieldValidation: Warn reports unknown fields, Strict rejects them, and Ign
   assert.equal((await api.ask(`GET ${path}/fv`)).code, 404, 'a dry run stores nothing');
 });
 
-test('A1 eight concurrent writers of one counter lose no increments', async () => {
+test('WRITE-1 eight concurrent writers of one counter lose no increments', async () => {
   const path = '/api/v1/namespaces/default/configmaps';
   await api.make(path, { metadata: { name: 'counter' }, data: { n: '0' } });
   const increment = async (): Promise<void> => {
@@ -194,7 +194,7 @@ test('A1 eight concurrent writers of one counter lose no increments', async () =
   assert.equal((await api.ask(`GET ${path}/counter`)).json.data.n, '200');
 });
 
-test('A1 patches without a resourceVersion are retried on conflict', async () => {
+test('WRITE-1 patches without a resourceVersion are retried on conflict', async () => {
   const path = '/api/v1/namespaces/default/configmaps';
   await api.make(path, { metadata: { name: 'patched' } });
   const patches = Array.from({ length: 20 }, (_, i) =>

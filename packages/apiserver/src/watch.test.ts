@@ -35,7 +35,7 @@ async function watch(line: string, headers: Record<string, string> = {}) {
   return { seen, objects, stop: () => (response.watcher.close('stopped'), done) };
 }
 
-test("A2 a watch that starts at a list's resourceVersion misses no events", async () => {
+test("CACHE-3 a watch that starts at a list's resourceVersion misses no events", async () => {
   const list = await api.ask(`GET ${CM}`);
   await api.make(CM, { metadata: { name: 'w1' } });
   const events = await watch(`GET ${CM}?watch=true&resourceVersion=${list.json.metadata.resourceVersion}`);
@@ -51,7 +51,7 @@ test("A2 a watch that starts at a list's resourceVersion misses no events", asyn
   await events.stop();
 });
 
-test('A2 a watch from a version older than the history sends an ERROR event and ends', async () => {
+test('CACHE-3 a watch from a version older than the history sends an ERROR event and ends', async () => {
   const late = await Harness.start({ store: api.store });
   const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
   for (const headers of [{}, { accept }]) {

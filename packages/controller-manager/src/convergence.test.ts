@@ -114,8 +114,8 @@ async function act(harness: Harness, action: (typeof actions)[number], luck: num
 }
 
 for (const [id, leaders] of [
-  ['K1', 1],
-  ['K4', 2],
+  ['CONVERGE-1', 1],
+  ['CONVERGE-2', 2],
 ] as const) {
   test(`${id} with ${leaders} leader(s), the cluster converges after random edits and failures, and then writes stop`, async () => {
     const step = fc.tuple(fc.constantFrom(...actions), fc.nat(1000));

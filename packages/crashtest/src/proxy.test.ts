@@ -61,7 +61,7 @@ async function proxied(t: TestContext, serve: Serve, interceptor: Partial<Interc
   return { server, url, tls: { ca, cert, key }, token: user.token, open, send };
 }
 
-test('PROXY-1 the proxy listens on loopback and requires its own token or certificate', async (t) => {
+test('INTERCEPT-1 the proxy listens on loopback and requires its own token or certificate', async (t) => {
   const seen: unknown[] = [];
   const { url, send, token } = await proxied(t, ({ headers }, outgoing) => {
     seen.push(headers.authorization);
@@ -129,7 +129,7 @@ test('repeated headers are not merged in HTTP/1.1, HTTP/2 or upgrade requests, o
   assert.deepEqual(seen, [groups, groups, groups]);
 });
 
-test('PROXY-2 a watch that the proxy expires gets only complete events before 410 Gone, in JSON and in protobuf', async (t) => {
+test('INTERCEPT-2 a watch that the proxy expires gets only complete events before 410 Gone, in JSON and in protobuf', async (t) => {
   const forms = [
     ['application/json', Buffer.from('{"type":"ADDED","object":{}}\n')],
     ['application/vnd.kubernetes.protobuf;stream=watch', protobufWatchFrame('ADDED', Buffer.from('a\nb'))],

@@ -59,7 +59,7 @@ const UNAUTHORIZED = { ...EXPIRED, message: 'Unauthorized', reason: 'Unauthorize
 /** Headers that are not forwarded. `accept-encoding` is dropped because the proxy has to read the responses. */
 const NOT_FORWARDED = new Set([...HOP_BY_HOP, 'host', 'authorization', 'accept-encoding', 'expect']);
 
-/** PROXY-1: the proxy listens on loopback, and only serves clients that have the token or the certificate from its kubeconfig. */
+/** INTERCEPT-1: the proxy listens on loopback, and only serves clients that have the token or the certificate from its kubeconfig. */
 export async function startProxy(upstream: ClientConfig, interceptor: Interceptor): Promise<Proxy> {
   const nowMs = realClock.now();
   const authority = await createAuthority('kubelab-crashtest', nowMs);
@@ -136,7 +136,7 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
     await pipeline(events(request, response), outgoing);
   }
 
-  /** PROXY-2: a watch gets complete events in order. If an event is skipped, the watch always ends with 410 Gone. */
+  /** INTERCEPT-2: a watch gets complete events in order. If an event is skipped, the watch always ends with 410 Gone. */
   async function* events(request: ApiRequest, response: IncomingMessage): AsyncGenerator<Uint8Array> {
     const isProtobuf = response.headers['content-type']?.includes('protobuf') === true;
     const expired = () =>

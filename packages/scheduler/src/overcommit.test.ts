@@ -1,4 +1,4 @@
-/** K5: whatever errors occur, the scheduler never places more on a node than fits, and never binds a pod twice. */
+/** SCHED-5: whatever errors occur, the scheduler never places more on a node than fits, and never binds a pod twice. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cpuMillis, errors, isPodTerminal, Node, Pod } from '@kubelab/api';
@@ -93,7 +93,7 @@ async function live(steps: readonly Step[], fates: readonly Fate[]): Promise<voi
         0,
       );
       const room = cpuMillis(status?.allocatable?.['cpu'] ?? 0);
-      assert.ok(used <= room, `K5 ${metadata.name} has ${room}, used ${used}`);
+      assert.ok(used <= room, `SCHED-5 ${metadata.name} has ${room}, used ${used}`);
     }
   }
 
@@ -133,11 +133,11 @@ async function live(steps: readonly Step[], fates: readonly Fate[]): Promise<voi
   stop.abort();
 }
 
-test('K5 SCHED-1 no node is ever overcommitted under random pod and node changes, watch delays and binding failures', async () => {
+test('SCHED-5 SCHED-1 no node is ever overcommitted under random pod and node changes, watch delays and binding failures', async () => {
   const property = fc.property(
     fc.array(step, { maxLength: 60 }),
     fc.array(fate, { minLength: 1, maxLength: 12 }),
     live,
   );
-  await fc.assert(property, { numRuns: Number(process.env['K5_RUNS'] ?? repetitions(150)) });
+  await fc.assert(property, { numRuns: Number(process.env['OVERCOMMIT_RUNS'] ?? repetitions(150)) });
 });

@@ -87,7 +87,7 @@ suite('who may request and issue certificates', () => {
     assert.deepEqual([spec.username, spec.uid, spec.extra], ['bob', '7', { team: ['a'] }]);
   });
 
-  test("S4 a kubelet can only request a certificate in its own node's name", async () => {
+  test("KUBELET-1 a kubelet can only request a certificate in its own node's name", async () => {
     for (const signer of ['kubelet-serving', 'kube-apiserver-client-kubelet']) {
       const body = await requestFor(signer, `kubernetes.io/${signer}`, 'system:node:a', ['system:nodes']);
       assertRejected(await api.ask(`POST ${REQUESTS}`, { as: asNode('b'), body }), /with CN=system:node:b/);
@@ -109,7 +109,7 @@ suite('who may request and issue certificates', () => {
     assert.equal((await create('example.com:web:one', SIGNER)).code, 201);
   });
 
-  test('S4 a kubelet requests a pod certificate only for a pod that it runs, and only a signer can answer', async () => {
+  test('KUBELET-1 a kubelet requests a pod certificate only for a pod that it runs, and only a signer can answer', async () => {
     await api.namespace('ns');
     const uidOf = async (path: string, body: object): Promise<string> =>
       (await api.make(path, body)).metadata.uid;

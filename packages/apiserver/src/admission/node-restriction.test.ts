@@ -5,7 +5,7 @@ import { asNode, Harness, pod } from '../testing/harness.ts';
 
 const NS = '/api/v1/namespaces/ns';
 
-test('S4 NodeRestriction limits a kubelet even if RBAC allows it everything', async (t) => {
+test('KUBELET-1 NodeRestriction limits a kubelet even if RBAC allows it everything', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   await api.namespace('ns');

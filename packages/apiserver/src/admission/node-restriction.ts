@@ -25,8 +25,8 @@ export interface NodeRestrictionDeps extends NodeDeps {
 /**
  * Restricts what a kubelet may write, depending on the object (upstream: `plugin/pkg/admission/noderestriction`).
  * Invariants
- *   S4 a kubelet only writes its own Node, Lease and pods; it cannot change taints or protected labels, and can only request
- *      tokens for pods on its node
+ *   KUBELET-1  a kubelet only writes its own Node, Lease and pods; it cannot change taints or protected labels, and can only request
+ *              tokens for pods on its node
  */
 export function nodeRestriction(deps: NodeRestrictionDeps): AdmissionPlugin {
   const { lookup, features } = deps;

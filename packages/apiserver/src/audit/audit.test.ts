@@ -84,7 +84,7 @@ test('the audit log records the user, request and result at the level that the p
   assert.equal(refused.user.username, 'admin');
   assert.equal(refused.impersonatedUser.username, 'bob');
   assert.equal(refused.annotations['authorization.k8s.io/decision'], 'forbid');
-  assert.ok(!text.includes('canary-4711'), 'S6 a secret at level Metadata is not in the log');
+  assert.ok(!text.includes('canary-4711'), 'a secret at level Metadata is not in the log');
 });
 
 test('events mark deprecated APIs, issued tokens and legacy tokens, and name the kind of delete options', async (t) => {

@@ -112,7 +112,7 @@ const TOKENS: [string, () => string | Promise<string>, number][] = [
   ['a truncated token', () => token.slice(0, -4), 401],
 ];
 for (const [title, make, code] of TOKENS) {
-  test(`S1 bearer token authentication: ${title} gets HTTP ${code}`, async () => {
+  test(`AUTHN-1 TOKEN-2 bearer token authentication: ${title} gets HTTP ${code}`, async () => {
     assert.equal(await codeWith({ token: await make() }), code);
   });
 }
@@ -164,12 +164,12 @@ const CERTIFICATES: [string, object, number][] = [
   ['an empty bearer token', { headers: { authorization: 'Bearer ' } }, 401],
 ];
 for (const [title, asked, code] of CERTIFICATES) {
-  test(`S1 authentication: ${title} gets HTTP ${code}`, async () => {
+  test(`AUTHN-1 authentication: ${title} gets HTTP ${code}`, async () => {
     assert.equal(await codeWith(asked), code);
   });
 }
 
-test('S1 anonymous users can only read health and version', async () => {
+test('anonymous users can only read health and version', async () => {
   for (const path of ['/healthz', '/livez', '/readyz', '/version'])
     assert.equal((await api.ask(`GET ${path}`, { as: null })).code, 200, path);
   const refused = await api.ask('GET /api/v1/namespaces', { as: null });
@@ -182,7 +182,7 @@ test('S1 anonymous users can only read health and version', async () => {
   assert.equal(path.json.message, 'forbidden: User "system:anonymous" cannot get path "/metrics"');
 });
 
-test('S3 a token is invalid once its service account is deleted, even if the account is recreated', async () => {
+test('TOKEN-1 a token is invalid once its service account is deleted, even if the account is recreated', async () => {
   await api.make('/api/v1/namespaces/ns/serviceaccounts', { metadata: { name: 'mortal' } });
   const path = '/api/v1/namespaces/ns/serviceaccounts';
   const bound = (await api.ask(`POST ${path}/mortal/token`, { body: { spec: {} } })).json.status.token;
@@ -194,7 +194,7 @@ test('S3 a token is invalid once its service account is deleted, even if the acc
   assert.equal(await codeWith({ token: bound }), 401);
 });
 
-test('S3 a pod-bound token is invalid once the pod is deleted, and only valid for the requested audience', async () => {
+test('TOKEN-1 a pod-bound token is invalid once the pod is deleted, and only valid for the requested audience', async () => {
   const made = await api.make('/api/v1/namespaces/ns/pods', pod('p'));
   const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: made.metadata.uid };
   const bound = await newToken({ boundObjectRef });
@@ -218,7 +218,7 @@ test('S3 a pod-bound token is invalid once the pod is deleted, and only valid fo
   assert.equal(refused.code, 404);
 });
 
-test('S3 a token is accepted for one minute after it expires, to allow for clock skew', async () => {
+test('TOKEN-1 a token is accepted for one minute after it expires, to allow for clock skew', async () => {
   const short = await newToken({ expirationSeconds: 600 });
   clock.offsetMs = 661_000;
   assert.equal(await codeWith({ token: short }), 401);
@@ -272,7 +272,7 @@ test('impersonation requires permission, and results in exactly the requested id
   assert.equal((await api.ask('GET /api/v1/secrets', { headers })).code, 403);
 });
 
-test("S3 a legacy token is valid only while its Secret contains it, and only for the API server's audience", async () => {
+test("TOKEN-1 a legacy token is valid only while its Secret contains it, and only for the API server's audience", async () => {
   const { metadata } = await api.make('/api/v1/namespaces/ns/serviceaccounts', { metadata: { name: 'old' } });
   const claim = 'kubernetes.io/serviceaccount';
   const { createPrivateKey } = await import('node:crypto');

@@ -17,7 +17,7 @@ function expected(certificate: 'none' | 'right' | 'wrong', token: 'none' | 'righ
   return certificate === 'none' && token === 'none' ? 403 : 401;
 }
 
-test('S1 every combination of certificate and token gets the expected status over TLS', async (t) => {
+test('AUTHN-1 every combination of certificate and token gets the expected status over TLS', async (t) => {
   const nowMs = Date.now();
   const ca = await createAuthority('clients', nowMs);
   const foreign = await createAuthority('clients', nowMs);

@@ -30,8 +30,8 @@ export interface LegacyTokensOptions {
  * Authenticates legacy service account tokens. These do not expire, are signed by the controller manager, and are stored in Secrets of type
  * `kubernetes.io/service-account-token`.
  *
- * S3: a token is valid as long as its Secret and its service account exist. The Secret must contain the token and the account's uid must
- * match; a matching name is not enough.
+ * TOKEN-1: a token is valid as long as its Secret and its service account exist. The Secret must contain the token and the account's uid
+ * must match; a matching name is not enough.
  */
 export class LegacyServiceAccountTokens implements TokenAuthenticator {
   readonly #options: LegacyTokensOptions;

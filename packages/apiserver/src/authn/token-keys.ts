@@ -34,7 +34,7 @@ function algorithmOf(key: KeyObject): Algorithm {
 /**
  * Returns the token's claims if the token was signed by one of the keys and is currently valid. Otherwise returns undefined.
  *
- * S1: the signature algorithm is determined by the key, not by the token.
+ * TOKEN-2: the signature algorithm is determined by the key, not by the token.
  */
 export async function verifyToken(
   keys: readonly VerificationKey[],

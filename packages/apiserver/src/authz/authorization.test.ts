@@ -23,7 +23,7 @@ async function may(
     .status.allowed;
 }
 
-test('S2 a RoleBinding applies only in its namespace, and a ClusterRoleBinding everywhere', async () => {
+test('a RoleBinding applies only in its namespace, and a ClusterRoleBinding everywhere', async () => {
   await api.make(`${RBAC}/namespaces/a/rolebindings`, binding('RoleBinding', 'view-a', 'view', 'vera'));
   assert.deepEqual(
     [
@@ -56,7 +56,7 @@ test("a node's DNS server may watch the ConfigMaps of kube-system, but no others
   );
 });
 
-test('S2 a ClusterRole labelled aggregate-to-view is immediately aggregated into the view role', async () => {
+test('a ClusterRole labelled aggregate-to-view is immediately aggregated into the view role', async () => {
   await api.make(`${RBAC}/namespaces/a/rolebindings`, binding('RoleBinding', 'view-agg', 'view', 'agnes'));
   assert.equal(await may('agnes', 'get', 'widgets', 'a', 'example.com'), false);
   const labels = { 'rbac.authorization.k8s.io/aggregate-to-view': 'true' };
@@ -65,7 +65,7 @@ test('S2 a ClusterRole labelled aggregate-to-view is immediately aggregated into
   assert.equal(await may('agnes', 'get', 'widgets', 'a', 'example.com'), true);
 });
 
-test('S2 users cannot write or bind a role with permissions that they lack', async () => {
+test('RBAC-1 users cannot write or bind a role with permissions that they lack', async () => {
   await api.make(`${RBAC}/clusterroles`, {
     metadata: { name: 'role-writer' },
     rules: [{ apiGroups: ['rbac.authorization.k8s.io'], resources: ['roles', 'rolebindings'], verbs: ['*'] }],
@@ -113,7 +113,7 @@ test('S2 users cannot write or bind a role with permissions that they lack', asy
   assert.equal(widened.code, 403);
 });
 
-test('S2 kubectl auth can-i --list shows the rules that apply', async () => {
+test('kubectl auth can-i --list shows the rules that apply', async () => {
   const review = await api.ask('POST /apis/authorization.k8s.io/v1/selfsubjectrulesreviews', {
     as: 'vera',
     body: { spec: { namespace: 'a' } },
@@ -135,7 +135,7 @@ function binding(kind: string, name: string, role: string, user: string): object
   };
 }
 
-test('S4 a kubelet can only access objects that belong to its own node', async (t) => {
+test('KUBELET-2 a kubelet can only access objects that belong to its own node', async (t) => {
   const volumes = [
     { name: 's', secret: { secretName: 'mine' } },
     { name: 'c', configMap: { name: 'mine' } },
@@ -414,7 +414,7 @@ test('S4 a kubelet can only access objects that belong to its own node', async (
     ['impersonates', 'GET /api/v1/namespaces/a', undefined, 403],
   ];
   for (const [what, line, body, code] of cells) {
-    await t.test(`S4 a kubelet that ${what} gets ${code}`, async () => {
+    await t.test(`KUBELET-2 a kubelet that ${what} gets ${code}`, async () => {
       const type = line.startsWith('PATCH') ? merge : undefined;
       const answer = await api.ask(line, {
         as: asNode('node-1'),
@@ -426,7 +426,7 @@ test('S4 a kubelet can only access objects that belong to its own node', async (
   }
 });
 
-test('S4 a kubelet needs both the node user name and the system:nodes group', async () => {
+test('KUBELET-2 a kubelet needs both the node user name and the system:nodes group', async () => {
   for (const as of [
     'system:node:node-1',
     { name: 'node-1', groups: ['system:nodes'] },

@@ -13,7 +13,7 @@ const WRITING = ['get', 'list', 'create', 'update', 'patch', 'delete'];
 const VERBS = ['get', 'create', 'delete'];
 const RESOURCES = ['pods', 'secrets', 'configmaps', 'roles', 'clusterroles'];
 
-test(`S2 no sequence of edits escalates a user's permissions (rerun with ESCALATION_SEED=${SEED})`, async (t) => {
+test(`RBAC-1 no sequence of edits escalates a user's permissions (rerun with ESCALATION_SEED=${SEED})`, async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const random = seededRandom(SEED);
@@ -117,7 +117,7 @@ async function anyEdit(api: Harness, random: Random, user: string, subjects: obj
   }
 }
 
-test('S2 labels, selectors and missing roles cannot bypass the escalation check', async (t) => {
+test('RBAC-1 labels, selectors and missing roles cannot bypass the escalation check', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const apiGroup = 'rbac.authorization.k8s.io';
@@ -155,7 +155,7 @@ test('S2 labels, selectors and missing roles cannot bypass the escalation check'
   assert.match(gathering.json.message, /must have cluster-admin privileges to use the aggregationRule/);
 });
 
-test('S2 the escalate and bind verbs lift the check, and a role that does not exist cannot be bound', async (t) => {
+test('RBAC-1 the escalate and bind verbs lift the check, and a role that does not exist cannot be bound', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const apiGroup = 'rbac.authorization.k8s.io';

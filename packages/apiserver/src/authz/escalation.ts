@@ -10,8 +10,8 @@ import { EVERYTHING, type Rule, uncovered } from './rules.ts';
 /**
  * Users cannot grant more permissions than they have (upstream: `rbac/escalation_check.go`).
  * Invariants
- *   S2 to write a role, a user must have all of its permissions or the `escalate` verb; to bind a role, all of its permissions
- *       or the `bind` verb
+ *   RBAC-1  to write a role, a user must have all of its permissions or the `escalate` verb; to bind a role, all of its permissions
+ *           or the `bind` verb
  */
 export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Lookup): AdmissionPlugin {
   return {

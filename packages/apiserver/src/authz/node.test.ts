@@ -39,7 +39,7 @@ before(async () => {
 });
 after(() => api.stop());
 
-test("S4 a kubelet reads only its own pods' volumes, attachments, mount secrets and service accounts", async () => {
+test("KUBELET-2 a kubelet reads only its own pods' volumes, attachments, mount secrets and service accounts", async () => {
   const codes = (path: string) =>
     Promise.all(['a', 'b'].map(async (node) => (await api.ask(`GET ${path}`, { as: kubelet(node) })).code));
   for (const path of [
@@ -69,7 +69,7 @@ test('a kubelet gets 404 for a missing pod, and is told which object is missing 
   );
 });
 
-test("S4 a kubelet accesses only its own node's CSINode, ResourceSlices and PodCertificateRequests", async () => {
+test("KUBELET-2 a kubelet accesses only its own node's CSINode, ResourceSlices and PodCertificateRequests", async () => {
   const csiNodes = { group: 'storage.k8s.io', resource: 'csinodes' };
   const slices = { group: 'resource.k8s.io', resource: 'resourceslices' };
   const requests = { group: 'certificates.k8s.io', resource: 'podcertificaterequests', namespace: 'ns' };
@@ -111,7 +111,7 @@ test("S4 a kubelet accesses only its own node's CSINode, ResourceSlices and PodC
   }
 });
 
-test('S4 a kubelet reads the Secrets that its pods use for images, variables and volumes, and no others', async () => {
+test('KUBELET-2 a kubelet reads the Secrets that its pods use for images, variables and volumes, and no others', async () => {
   const ref = (name: string) => ({ name });
   const containers = [
     {

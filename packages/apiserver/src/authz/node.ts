@@ -21,8 +21,8 @@ import { ruleAllows } from './rules.ts';
  * The permissions of kubelets (upstream: `plugin/pkg/auth/authorizer/node`): a fixed list of rules, restricted to objects that belong to
  * the kubelet's node.
  * Invariants
- *   S4 a kubelet reads a secret, config map, claim or token only when a pod bound to its node refers to it,
- *       and it reads only its own node's pods
+ *   KUBELET-2  a kubelet reads a secret, config map, claim or token only when a pod bound to its node refers to it,
+ *              and it reads only its own node's pods
  */
 export class NodeAuthorizer implements Authorizer {
   readonly #lookup: Lookup;

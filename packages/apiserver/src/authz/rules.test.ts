@@ -88,7 +88,7 @@ function reference(rule: Rule, request: AccessRequest): boolean {
   );
 }
 
-test(`S2 authorization matches the reference implementation in ${CASES} cases (repeat with RULES_SEED=${SEED})`, () => {
+test(`authorization matches the reference implementation in ${CASES} cases (repeat with RULES_SEED=${SEED})`, () => {
   const random = seededRandom(SEED);
   for (let i = 0; i < CASES; i++) {
     const one = rule(random);
@@ -102,7 +102,7 @@ test(`S2 authorization matches the reference implementation in ${CASES} cases (r
   }
 });
 
-test(`S2 if rule set A covers B, A allows every request that B allows (seed ${SEED}, RULES_SEED=… to repeat)`, () => {
+test(`RBAC-1 if rule set A covers B, A allows every request that B allows (seed ${SEED}, RULES_SEED=… to repeat)`, () => {
   const random = seededRandom(SEED);
   let covered = 0;
   for (let i = 0; i < CASES; i++) {

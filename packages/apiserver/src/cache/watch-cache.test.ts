@@ -74,7 +74,7 @@ test('CACHE-2 the cache contains objects written before and after it started, wi
   cache.stop();
 });
 
-test('A2 a watch from a past version replays the missed events in order, exactly once', async () => {
+test('CACHE-3 a watch from a past version replays the missed events in order, exactly once', async () => {
   const { store, cache, pods } = await fixture();
   await cache.start();
   await put(store, 'a');
@@ -88,7 +88,7 @@ test('A2 a watch from a past version replays the missed events in order, exactly
   cache.stop();
 });
 
-test('A2 an object that starts to match a selector is ADDED, and one that stops is DELETED with its old state', async () => {
+test('CACHE-3 an object that starts to match a selector is ADDED, and one that stops is DELETED with its old state', async () => {
   const { store, cache, pods } = await fixture();
   await cache.start();
   const watcher = pods.watchFromNow(cache.revision, onlyBlue, { wantsBookmarks: false });
@@ -102,7 +102,7 @@ test('A2 an object that starts to match a selector is ADDED, and one that stops 
   cache.stop();
 });
 
-test('A2 a watch is rejected if its start revision is older than the retained history', async () => {
+test('CACHE-3 a watch is rejected if its start revision is older than the retained history', async () => {
   const { store, cache, pods } = await fixture();
   await put(store, 'a');
   await cache.start();
@@ -126,7 +126,7 @@ test('the history of an idle resource is trimmed to its latest changes', async (
   cache.stop();
 });
 
-test('A2 after losing its history the cache reloads, ends open watches and rejects old versions', async () => {
+test('CACHE-3 after losing its history the cache reloads, ends open watches and rejects old versions', async () => {
   const { store, cache, pods } = await fixture();
   await cache.start();
   await cache.waitFor(await put(store, 'a'), 1000);
@@ -159,7 +159,7 @@ test('a slow watcher is closed when its buffer is full', async () => {
   store.close();
 });
 
-test('E1 a consistent read waits until a lagging watch cache has every previously acknowledged write', async () => {
+test('CACHE-4 a consistent read waits until a lagging watch cache has every previously acknowledged write', async () => {
   const { store, cache, pods } = await fixture();
   await cache.start();
   const freshness = new Freshness(cache);

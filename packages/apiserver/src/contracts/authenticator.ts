@@ -10,7 +10,7 @@
  * staging/src/k8s.io/apiserver/pkg/endpoints/filters/authentication.go.
  *
  * Invariants
- *   S1 a request whose credentials are all invalid gets 401, and is never anonymous
+ *   AUTHN-1  a request whose credentials are all invalid gets 401, and is never anonymous
  */
 import { errors } from '@kubelab/api';
 import { attempt, type Clock } from '@kubelab/component-base';

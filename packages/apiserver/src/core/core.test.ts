@@ -40,7 +40,7 @@ for (const [method, path, query, want] of PATHS) {
   });
 }
 
-test('S1 a name with an encoded slash or invalid percent-encoding is rejected', () => {
+test('a name with an encoded slash or invalid percent-encoding is rejected', () => {
   for (const path of [
     '/api/v1/namespaces/a%2Fb/pods',
     '/api/v1/namespaces/a/pods/..%2Fb',

@@ -7,7 +7,7 @@ import { startLab } from '../testing/lab.ts';
 const FLOOD_MS = 3000;
 const REQUESTS_AT_ONCE = 500;
 
-test('A4 while one client floods the server, only it gets 429; leases are renewed and /livez responds within a second', async (t) => {
+test('FLOW-1 while one client floods the server, only it gets 429; leases are renewed and /livez responds within a second', async (t) => {
   const lab = await startLab({
     flags: ['--max-requests-inflight=20', '--max-mutating-requests-inflight=10'],
   });

@@ -14,7 +14,7 @@ import { FlowController, type Seat } from './flow-controller.ts';
 const info = (method: string, path: string) => requestInfo(method, path, new URLSearchParams());
 const person = (name: string): User => ({ name, groups: ['system:authenticated'] });
 
-test('A4 a client that floods the server gets 429, while other users, lease renewals and probes are still served', async (t) => {
+test('FLOW-1 a client that floods the server gets 429, while other users, lease renewals and probes are still served', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const clock = new FakeClock();

@@ -60,7 +60,7 @@ const tooManyRequests = () => errors.tooManyRequests('Too many requests, please 
  * Priority and fairness: FlowSchemas assign requests to priority levels, and PriorityLevelConfigurations limit how many requests run at the
  * same time.
  * Invariants
- *   A4 a client that sends too many requests delays only its own requests, and gets a 429; leases and probes have their own seats
+ *   FLOW-1  a client that sends too many requests delays only its own requests, and gets a 429; leases and probes have their own seats
  */
 export class FlowController {
   readonly #options: FlowControlOptions;

@@ -6,7 +6,7 @@ import type { KubeWatchStream } from '@kubelab/rpc';
 import { Harness } from '../testing/harness.ts';
 import { WatchStreamServer } from './watch-stream.ts';
 
-test('A3 a watch whose event cannot be encoded is closed with an error', async (t) => {
+test('SERVE-1 a watch whose event cannot be encoded is closed with an error', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const { pipeline } = api.server;

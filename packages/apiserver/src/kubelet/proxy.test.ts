@@ -232,7 +232,7 @@ test('logs of a multi-container pod need a container name, and an unscheduled po
   assert.deepEqual(await log('pending/log'), { code: 200, text: '' });
 });
 
-test("S1 a kubelet's certificate is verified against its node name, not its address", async () => {
+test("a kubelet's certificate is verified against its node name, not its address", async () => {
   const refused = await log('impostor/log');
   assert.equal(refused.code, 500);
   assert.match(refused.text, /Hostname\/IP does not match certificate's altnames|altnames/);

@@ -76,7 +76,7 @@ test('a create whose quota has changed meanwhile stores nothing', async () => {
   assert.equal(await exists('/ips/4'), false);
 });
 
-test('A1 an update that keeps conflicting pauses between attempts, and ends with 409 Conflict', async (t) => {
+test('WRITE-1 an update that keeps conflicting pauses between attempts, and ends with 409 Conflict', async (t) => {
   await create('contended');
   const sleep = t.mock.method(objects.clock, 'sleep', async () => {});
   const amend = [{ key: '/quota', modRevision: 1, value: bytes }];
@@ -87,7 +87,7 @@ test('A1 an update that keeps conflicting pauses between attempts, and ends with
   assert.ok(sleep.mock.calls.some(({ arguments: [ms = 0] }) => ms > 100));
 });
 
-test('A1 an update decides again on the object that another write has stored during its pause', async (t) => {
+test('WRITE-1 an update decides again on the object that another write has stored during its pause', async (t) => {
   await create('busy');
   let count = 0;
   const write = () => put('busy', `${++count}`);

@@ -9,7 +9,7 @@
  * In Kubernetes: `Create` and `GuaranteedUpdate` in staging/src/k8s.io/apiserver/pkg/storage/etcd3/store.go.
  *
  * Invariants
- *   A1     a write specifies the version that it replaces, so no update is lost
+ *   WRITE-1  a write specifies the version that it replaces, so no update is lost
  *   REG-1  a request is never rejected because of an outdated cache: the state is read again from the store
  *          first
  */

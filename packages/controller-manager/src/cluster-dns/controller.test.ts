@@ -41,7 +41,7 @@ async function start(t: TestContext, ...services: NewObject<Service>[]) {
   return { ...harness, edit };
 }
 
-test('DNS-3 a restart of the Deployment coredns is complete when every server has reported it', async (t) => {
+test('KUBEDNS-2 a restart of the Deployment coredns is complete when every server has reported it', async (t) => {
   const { client, edit } = await start(t);
   assert.equal(client.find(Deployment, KEY)?.status?.updatedReplicas, 2);
   for (const time of ['first', 'second']) {

@@ -4,8 +4,8 @@
  * Reads: nodes, the Deployment, and the kube-dns Service, Endpoints and EndpointSlices (cache), and the Corefile (live).
  * Writes: those objects.
  * Invariants
- *   DNS-1  endpoints are exactly the InternalIPs of the Ready nodes
- *   DNS-3  a server counts as updated only when it has reported the latest restart itself
+ *   KUBEDNS-1  endpoints are exactly the InternalIPs of the Ready nodes
+ *   KUBEDNS-2  a server counts as updated only when it has reported the latest restart itself
  */
 import {
   ConfigMap,

@@ -43,7 +43,7 @@ export function dnsDeployment(replicas: number): NewObject<Deployment> {
   };
 }
 
-/** DNS-3: a server counts as updated only when it has reported the latest restart itself. */
+/** KUBEDNS-2: a server counts as updated only when it has reported the latest restart itself. */
 export function dnsStatus(
   deployment: Cached<Deployment>,
   nodes: readonly string[],

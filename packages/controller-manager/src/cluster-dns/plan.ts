@@ -34,7 +34,7 @@ export function corefile(clusterDomain: string): NewObject<ConfigMap> {
   return { metadata: { ...COREDNS }, data: { Corefile: defaultCorefile(clusterDomain) } };
 }
 
-/** DNS-1: returns one endpoint for each Ready node. The DNS server on a node that is not Ready may not respond. */
+/** KUBEDNS-1: returns one endpoint for each Ready node. The DNS server on a node that is not Ready may not respond. */
 export function dnsEndpoints(nodes: readonly Cached<Node>[], family: IpFamily = 'IPv4'): Endpoint[] {
   return nodes
     .filter((node) => isNodeReady(node) && node.metadata.deletionTimestamp === undefined)

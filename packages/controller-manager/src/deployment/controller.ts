@@ -5,7 +5,7 @@
  * Invariants
  *   DEP-1  one ReplicaSet per template: its name is the template's hash, so a repeated create
  *          cannot make a duplicate
- *   K2 the ReplicaSets' sizes never add up to more than replicas + maxSurge, and scaling down never reduces the number of
+ *   DEP-2  the ReplicaSets' sizes never add up to more than replicas + maxSurge, and scaling down never reduces the number of
  *          available pods below replicas - maxUnavailable
  */
 import {

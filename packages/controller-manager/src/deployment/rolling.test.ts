@@ -109,7 +109,7 @@ class Rollout {
     return sum(this.sets, (set) => Math.min(set.spec.replicas ?? 0, set.status?.availableReplicas ?? 0));
   }
 
-  /** Runs one pass, and checks `maxSurge` and `maxUnavailable` (K2). */
+  /** Runs one pass, and checks `maxSurge` and `maxUnavailable` (DEP-2). */
   pass(): void {
     const { maxSurge, maxUnavailable } = rolloutLimits(this.deployment);
     const wanted = this.deployment.spec.replicas ?? 0;
@@ -137,11 +137,11 @@ class Rollout {
     this.deployment.status = plan.status;
     assert(
       this.size() <= Math.max(before.size, wanted + maxSurge),
-      `K2: ${this.size()} pods of ${wanted} + ${maxSurge}`,
+      `DEP-2: ${this.size()} pods of ${wanted} + ${maxSurge}`,
     );
     assert(
       this.available() >= Math.min(before.available, wanted - maxUnavailable),
-      `K2: ${this.available()} available of ${wanted} - ${maxUnavailable}, before ${before.available}`,
+      `DEP-2: ${this.available()} available of ${wanted} - ${maxUnavailable}, before ${before.available}`,
     );
   }
 
@@ -187,7 +187,7 @@ class Rollout {
   }
 }
 
-test('K2 a rollout stays within maxSurge and maxUnavailable despite random failures, and completes', async () => {
+test('DEP-2 a rollout stays within maxSurge and maxUnavailable despite random failures, and completes', async () => {
   const share = fc.oneof(
     fc.integer({ min: 0, max: 5 }),
     fc.integer({ min: 0, max: 100 }).map((n) => `${n}%`),

@@ -1,7 +1,7 @@
 /**
  * Plans a rolling update, which scales a Deployment's new ReplicaSet up and its old ones down. `maxSurge`
  * limits how many pods may exist beyond the desired number, and `maxUnavailable` limits how many of the
- * desired number may be unavailable (invariant K2 in controller.ts).
+ * desired number may be unavailable (invariant DEP-2 in controller.ts).
  *
  * The functions only change drafts, which are the planned states of the ReplicaSets. The controller writes
  * them, and plans the next step when a ReplicaSet's status changes.
@@ -44,7 +44,7 @@ export function planRolling(
   if (size !== newSet.replicas) {
     scaleTo(newSet, deployment, size);
     const totalMax = Math.max(totalBefore, wanted + rolloutLimits(deployment).maxSurge);
-    assert(totalReplicas(all) <= totalMax, 'K2', 'maxSurge');
+    assert(totalReplicas(all) <= totalMax, 'DEP-2', 'maxSurge');
     return;
   }
 

@@ -297,7 +297,7 @@ test('EPS-1 EPS-2 slices follow random pod changes with at most 100 endpoints ea
   );
 });
 
-test('DNS-1 the kube-dns EndpointSlice lists only the InternalIPs of Ready nodes', async (t) => {
+test('KUBEDNS-1 the kube-dns EndpointSlice lists only the InternalIPs of Ready nodes', async (t) => {
   const node = (name: string, address: string, status: string): NewObject<Node> => ({
     metadata: { name },
     spec: {},

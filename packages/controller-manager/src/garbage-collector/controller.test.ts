@@ -109,13 +109,13 @@ test('an object whose owner was deleted before the collector started is deleted 
   assert.deepEqual(names(client), ['c']);
 });
 
-test("K3 an object with the owner's name but a different UID is not treated as the owner", async (t) => {
+test("GC-2 an object with the owner's name but a different UID is not treated as the owner", async (t) => {
   const { client, stop } = await start({ a: [], b: [ref('a', true, 'uid-of-a-former-a')] });
   t.after(stop);
   assert.deepEqual(names(client), ['a']);
 });
 
-test('K3 an object with one live owner stays, and its references to deleted owners are removed', async (t) => {
+test('GC-2 an object with one live owner stays, and its references to deleted owners are removed', async (t) => {
   const harness = await start({ a: [], b: [], c: [ref('a'), ref('b')] });
   t.after(harness.stop);
   await remove(harness, 'a');
@@ -127,7 +127,7 @@ test('K3 an object with one live owner stays, and its references to deleted owne
   );
 });
 
-test('K3 dependents are deleted without a GET request, unless they have changed since they were cached', async (t) => {
+test('GC-2 dependents are deleted without a GET request, unless they have changed since they were cached', async (t) => {
   const harness = await start({ a: [], b: [] });
   const { client, pass } = harness;
   t.after(harness.stop);
@@ -156,7 +156,7 @@ test('K3 dependents are deleted without a GET request, unless they have changed 
   );
 });
 
-test("K3 a dependent is not deleted if the API server does not serve its owner's kind", async (t) => {
+test("GC-2 a dependent is not deleted if the API server does not serve its owner's kind", async (t) => {
   const { client, pass, stop } = await start({
     b: [{ ...ref('x'), apiVersion: 'example.com/v1', kind: 'Thing' }],
   });
@@ -263,7 +263,7 @@ test('foreground deletion of two objects that own each other deletes both instea
   assert.deepEqual(names(harness.client), []);
 });
 
-test('GC-1 K3 in random owner graphs, an object is deleted exactly when all its owners are gone', async () => {
+test('GC-1 GC-2 in random owner graphs, an object is deleted exactly when all its owners are gone', async () => {
   const index = fc.integer({ min: 0, max: 7 });
   const graph = fc.array(
     fc.array(fc.tuple(index, fc.boolean(), fc.integer({ min: 0, max: 9 })), { maxLength: 3 }),
@@ -297,8 +297,8 @@ test('GC-1 K3 in random owner graphs, an object is deleted exactly when all its 
           const found = client.find(ConfigMap, `default/${owner.name}`);
           return isAlive(owner) && !(found?.metadata.finalizers?.includes('foregroundDeletion') ?? false);
         });
-        assert(owners.length > 0, `K3: ${action.name} never had an owner`);
-        assert.deepEqual(solid, [], `K3: ${action.name} has a live owner`);
+        assert(owners.length > 0, `GC-2: ${action.name} never had an owner`);
+        assert.deepEqual(solid, [], `GC-2: ${action.name} has a live owner`);
         return undefined;
       });
       for (const [name, owners] of Object.entries(objects)) seed(client, name, owners);
@@ -328,7 +328,7 @@ test('GC-1 K3 in random owner graphs, an object is deleted exactly when all its 
   );
 });
 
-test('K3 a cluster-scoped object with a namespaced owner is never collected', async (t) => {
+test('GC-2 a cluster-scoped object with a namespaced owner is never collected', async (t) => {
   const harness = await start({ child: [ref('gone')] });
   t.after(harness.stop);
   const { client, pass } = harness;

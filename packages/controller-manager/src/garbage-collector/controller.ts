@@ -12,7 +12,7 @@
  * Writes: deletions, ownerReferences, the finalizers `foregroundDeletion` and `orphan`.
  * Invariants
  *   GC-1  the dependents of a uid are exactly the graph nodes that name it as an owner
- *   K3 nothing is deleted while one of its owners exists in the API server with the referenced uid; an owner whose kind
+ *   GC-2  nothing is deleted while one of its owners exists in the API server with the referenced uid; an owner whose kind
  *         cannot be looked up is assumed to exist
  */
 import {
@@ -171,7 +171,7 @@ export function garbageCollector(
 
   /**
    * Deletes an object based on its cached copy, without a live read, if all its owners are known to be gone. Returns whether it was
-   * deleted. The deletion fails if the cached copy is outdated (K3).
+   * deleted. The deletion fails if the cached copy is outdated (GC-2).
    */
   async function deleteCached(node: GraphNode): Promise<boolean> {
     const cached = monitors.cached(node);
@@ -195,7 +195,7 @@ export function garbageCollector(
       await writeOwners(type, live, left);
       return;
     }
-    assert([...verdicts.values()].every((verdict) => verdict !== 'solid') && verdicts.size > 0, 'K3');
+    assert([...verdicts.values()].every((verdict) => verdict !== 'solid') && verdicts.size > 0, 'GC-2');
     let seen = live;
     if (plan.unblockOwners) {
       const freed = (live.metadata.ownerReferences ?? []).map((owner) => ({
@@ -237,7 +237,7 @@ export function garbageCollector(
 
   /**
    * Runs the request, and returns undefined if the object does not exist. Throws if the API version is no longer served, because the object
-   * may still exist (K3).
+   * may still exist (GC-2).
    */
   async function ifExists<T>(request: () => Promise<T>): Promise<T | undefined> {
     try {

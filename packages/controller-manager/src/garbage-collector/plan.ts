@@ -31,7 +31,7 @@ export type Collection =
       readonly unblockOwners: boolean;
     };
 
-/** K3: an object is never deleted if it has an existing (`solid`) owner, or if it never had an owner. */
+/** GC-2: an object is never deleted if it has an existing (`solid`) owner, or if it never had an owner. */
 export function planCollection(
   verdicts: ReadonlyMap<string, OwnerVerdict>,
   dependents: readonly GraphNode[],

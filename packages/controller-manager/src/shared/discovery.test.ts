@@ -42,7 +42,7 @@ async function start(t: TestContext, make: (deps: ControllerDeps, signal: AbortS
 
 const collector = (deps: ControllerDeps, signal: AbortSignal) => [garbageCollector(deps, { signal })];
 
-test("K3 a dependent survives a change of its owner's served API version, and is deleted with the owner", async (t) => {
+test("GC-2 a dependent survives a change of its owner's served API version, and is deleted with the owner", async (t) => {
   const { client, quiet, pass } = await start(t, collector);
   client.replaceServed(Old, OldBeta);
   // Add a second owner that does not exist. This makes the garbage collector look up both owners while it still knows only the old API
@@ -67,7 +67,7 @@ test('a dependent is garbage collected after the served API version of its kind 
   assert.deepEqual(client.objects(Old), []);
 });
 
-test("K3 when an owner's kind is no longer served, its dependents are kept unless the owner was already deleted", async (t) => {
+test("GC-2 when an owner's kind is no longer served, its dependents are kept unless the owner was already deleted", async (t) => {
   const { client, pass } = await start(t, collector);
   client.seed(Old, { metadata: { ...a, name: 'b', uid: 'uid-b' } });
   const ofB = ownerReferences.map((owner) => ({ ...owner, name: 'b', uid: 'uid-b' }));

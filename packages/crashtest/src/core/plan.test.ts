@@ -146,7 +146,7 @@ test('the plan has exactly one restart, as its first trial, even if the baseline
   );
 });
 
-test('PLAN-1 each fault of a plan is in exactly one shard, and shards do not overlap even if their baselines differ', () => {
+test('SHARD-1 each fault of a plan is in exactly one shard, and shards do not overlap even if their baselines differ', () => {
   const shardsOf = (own: Story) =>
     [1, 2, 3].map((index) => planTrials(baselineOf(own, { reads: ALL_READS }), { index, count: 3 }).faults);
   const usual: Story = (run) => story(run).put('operator', 'Pod/db-7f9c4').put('other', 'Database/last');

@@ -134,9 +134,9 @@ function merged(
 }
 
 /**
- * PLAN-1: returns the shard that a trial belongs to. Each CI job builds its own plan, so the result must not depend on the other trials. It
- * must also not depend on details that vary between jobs, such as hashes in an object's name, or how the object's updates are batched and
- * counted.
+ * SHARD-1: returns the shard that a trial belongs to. Each CI job builds its own plan, so the result must not depend on the other trials.
+ * It must also not depend on details that vary between jobs, such as hashes in an object's name, or how the object's updates are batched
+ * and counted.
  */
 function shardOf(fault: Fault, count: number): number {
   const { action, object } = fault.at;

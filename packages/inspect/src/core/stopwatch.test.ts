@@ -51,7 +51,7 @@ function reached({ stages }: Stopwatch): string[] {
 }
 
 suite('the fault stopwatch', () => {
-  test('WATCH-1 the stopwatch times each stage of recovery from a node failure, such as NotReady and eviction', () => {
+  test('STOPWATCH-1 the stopwatch times each stage of recovery from a node failure, such as NotReady and eviction', () => {
     let watch = startStopwatch(fault, before, 1000);
     const see = (ms: number, state: Partial<ClusterState>) => {
       watch = advance(watch, { ...before, ...state }, ms);

@@ -151,7 +151,7 @@ interface Verdict {
 }
 
 /**
- * WATCH-1: updates the stopwatch from the cluster state. Once a stage is reached, its time never changes. Returns the same object if
+ * STOPWATCH-1: updates the stopwatch from the cluster state. Once a stage is reached, its time never changes. Returns the same object if
  * nothing changed.
  */
 export function advance(watch: Stopwatch, state: ClusterState, nowMs: number): Stopwatch {

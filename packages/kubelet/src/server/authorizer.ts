@@ -12,7 +12,7 @@ export type AuthorizerOptions = Pick<KubeletContext, 'client' | 'clock' | 'nodeN
  * Authorizes requests to the kubelet's port. The kubelet identifies the API server by its certificate, and asks the API server about
  * all other users.
  * Invariants
- *   AUTH-1  no request is allowed without a verified certificate or a token that the API server has confirmed
+ *   ACCESS-1  no request is allowed without a verified certificate or a token that the API server has confirmed
  */
 export class Authorizer {
   readonly #auth: DelegatedAuth;
@@ -26,7 +26,7 @@ export class Authorizer {
   /** Throws an `HttpError` with the status 401 or 403 unless the request is allowed. */
   async authorize(request: IncomingMessage): Promise<void> {
     const user = await this.#auth.identify(request);
-    if (user === undefined) throw new HttpError(401, 'Unauthorized'); // AUTH-1
+    if (user === undefined) throw new HttpError(401, 'Unauthorized'); // ACCESS-1
     if (user.username === API_SERVER_USER) return;
     if (user.groups.some((group) => ALL_POWERFUL_GROUPS.includes(group))) return;
     const verb = VERBS[request.method ?? 'GET'] ?? 'get';

@@ -211,7 +211,7 @@ describe('the kubelet’s port', () => {
     );
   });
 
-  test('AUTH-1 the kubelet API admits the API server and authorized users, and returns 401 or 403 to others', async () => {
+  test('ACCESS-1 the kubelet API admits the API server and authorized users, and returns 401 or 403 to others', async () => {
     const cases: [string, number, KeyPair | undefined, string | undefined][] = [
       ['the API server', 200, apiServer, undefined],
       ['nobody', 401, undefined, undefined],

@@ -34,7 +34,7 @@ const proxyFlags = {
  * A proxy on the loopback interface that forwards requests with the administrator's credentials. For example,
  * `kubectl -s 127.0.0.1:N get node` works without a kubeconfig.
  *
- * PROXY-1: to keep web pages from using the proxy, it rejects any request that has an `Origin` header, or whose `Host` header is not the
+ * LOOPBACK-1: to keep web pages from using the proxy, it rejects any request that has an `Origin` header, or whose `Host` header is not the
  * proxy's own loopback address and port.
  */
 export const proxy: ComponentOptions<typeof proxyFlags> = {

@@ -12,7 +12,7 @@ suite('loopback proxy', () => {
     ['no host at all', {}, true],
   ];
   for (const [title, headers, isRefused] of cases) {
-    test(`PROXY-1 ${title} is ${isRefused ? 'rejected' : 'served'}`, () => {
+    test(`LOOPBACK-1 ${title} is ${isRefused ? 'rejected' : 'served'}`, () => {
       assert.equal(isForeign({ headers }, 8001), isRefused);
     });
   }

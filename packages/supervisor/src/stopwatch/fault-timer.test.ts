@@ -47,7 +47,7 @@ function start(state: ClusterState | Error | undefined, agoMs?: number) {
   return { timer, world, pass, inject };
 }
 
-test('WATCH-2 a fault is timed from the moment at which the state before it was read', async () => {
+test('STOPWATCH-2 a fault is timed from the moment at which the state before it was read', async () => {
   const { timer, world, pass, inject } = start(undefined);
   await pass(1000);
   assert.equal(timer.isReady, false);

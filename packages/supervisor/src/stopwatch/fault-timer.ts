@@ -22,7 +22,7 @@ const MEMBERS_MS = 500;
 const TAKES_EFFECT_MS = 3000;
 
 /**
- * WATCH-2: times the recovery from one fault. The dashboard and `--watch` only show the result, so they agree.
+ * STOPWATCH-2: times the recovery from one fault. The dashboard and `--watch` only show the result, so they agree.
  *
  * The timer first reads the state before the fault and becomes ready. It has a timing only after `confirm`.
  */

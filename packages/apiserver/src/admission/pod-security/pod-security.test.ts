@@ -82,7 +82,7 @@ const BASELINE: readonly [string, object, string][] = [
   ],
 ];
 
-test('S5 each baseline check reports its violation, and a hardened pod passes all levels', () => {
+test('each baseline check reports its violation, and a hardened pod passes all levels', () => {
   for (const [id, spec, wanted] of BASELINE) assert.equal(violations(spec, 'baseline'), wanted, id);
   assert.deepEqual(
     checks
@@ -95,7 +95,7 @@ test('S5 each baseline check reports its violation, and a hardened pod passes al
   for (const [, spec] of BASELINE) assert.equal(violations(spec, 'privileged'), '');
 });
 
-test('S5 the restricted level requires each protection to be set explicitly', () => {
+test('the restricted level requires each protection to be set explicitly', () => {
   assert.equal(
     violations({ containers: [container()] }, 'restricted'),
     'allowPrivilegeEscalation != false (container "c" must set securityContext.allowPrivilegeEscalation=false), ' +

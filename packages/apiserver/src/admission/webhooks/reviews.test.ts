@@ -313,7 +313,7 @@ suite('webhook requests and responses', () => {
       );
   });
 
-  test('S6 the audit event records the mutating webhook, but omits the patch if the object must not be logged', async () => {
+  test('the audit event records the mutating webhook, but omits the patch if the object must not be logged', async () => {
     const respond: Respond = () => ({
       ...patch({ op: 'add', path: '/metadata/labels', value: { canary: 'c4711' } }),
       auditAnnotations: { why: 'because', 'not*valid': 'x' },

@@ -8,7 +8,7 @@ import { Harness, whoIs } from '../../testing/harness.ts';
 import { startIssuer } from '../../testing/issuer.ts';
 import { authenticationOf } from './jwt-config.ts';
 
-test('S1 a valid OIDC ID token is mapped to a user by its claims, and an invalid or expired one gets 401', async (t) => {
+test('OIDC-1 a valid OIDC ID token is mapped to a user by its claims, and an invalid or expired one gets 401', async (t) => {
   const { url, ca, sign, key } = await startIssuer(t);
   const api = await Harness.start({
     flags: {

@@ -84,7 +84,7 @@ export class OidcIssuers implements TokenAuthenticator {
 /**
  * ID tokens of an OpenID Connect issuer.
  * Invariants
- *   S1 only signatures by the issuer's published keys are accepted, and only with asymmetric algorithms
+ *   OIDC-1  only signatures by the issuer's published keys are accepted, and only with asymmetric algorithms
  */
 export class OidcTokens implements TokenAuthenticator {
   readonly config: JwtIssuer;

@@ -96,7 +96,7 @@ test('the rendered trace shows who did what and when, and user-provided text can
   assert.match(renderTrace(trace, true), /commits Raft index 17 .* \[packages\/etcd-lite\//);
 });
 
-test('TREE-1 concurrent changes get separate traces, and a write with several causes appears in each of them', () => {
+test('TRACE-5 concurrent changes get separate traces, and a write with several causes appears in each of them', () => {
   const steps = [
     write(10, 'create', 'deployment/web'),
     write(11, 'create', 'deployment/other', { atMs: 1100 }),
@@ -121,7 +121,7 @@ test('of the objects that share a revision, the traced one is named as the cause
   assert.equal(traceOf(steps, 'namespace/system')?.cause?.text, 'a write of namespace/system');
 });
 
-test('TREE-2 a forged cause header can neither create a cycle in the trace nor impersonate a controller', () => {
+test('TRACE-6 a forged cause header can neither create a cycle in the trace nor impersonate a controller', () => {
   const steps = [
     write(10, 'create', 'pod/a', by('job', 10, 11)),
     write(11, 'create', 'pod/b', { ...by('job', 10), user: 'eve' }),

@@ -1,9 +1,9 @@
 /**
  * Orders the steps of all API servers: which write is the last change of an object, and which writes have caused a step.
  * Invariants
- *   TREE-1  a step's cause is the one that it reports, or is inferred from its object or from the revision last sent to its writer;
- *           it is never inferred from timestamps
- *   TREE-2  a cause is older than the write that names it, so no header can create a cycle
+ *   TRACE-5  a step's cause is the one that it reports, or is inferred from its object or from the revision last sent to its writer;
+ *            it is never inferred from timestamps
+ *   TRACE-6  a cause is older than the write that names it, so no header can create a cycle
  */
 import type { NewMeta } from '@kubelab/api';
 import type { Reset, Step } from './data.ts';
@@ -92,7 +92,7 @@ export class Writes {
       const cause = this.at(revision);
       return Number(cause?.user === step.user && cause.note?.by === step.note?.by);
     };
-    const older = named.filter((revision) => revision < (step.revision ?? Infinity)); // TREE-2
+    const older = named.filter((revision) => revision < (step.revision ?? Infinity)); // TRACE-6
     return older.toSorted((a, b) => isOwn(a) - isOwn(b) || b - a);
   }
 
@@ -144,7 +144,7 @@ export class Writes {
     this.#byRevision.set(revision, { ...object, verb: UNKNOWN, revision, user: '', server: '', atMs: 0 });
   }
 
-  /** TREE-1: infers the cause of a write only if the write has no trace header. Inferred links are marked in the output. */
+  /** TRACE-5: infers the cause of a write only if the write has no trace header. Inferred links are marked in the output. */
   #infer(): void {
     // A client counts as an object's controller if it reacts to the object or creates one of the object's dependents. Merely updating a
     // dependent does not count.

@@ -23,8 +23,8 @@ interface PreparedClaim extends ClaimName {
 /**
  * Asks the drivers to prepare the devices that the scheduler has allocated to pods' claims.
  * Invariants
- *   DRA-1  a claim is recorded before a driver is asked to prepare it, so nothing stays prepared without a record
- *   DRA-2  a claim is unprepared only when no pod on the node uses it any more
+ *   PREPARE-1  a claim is recorded before a driver is asked to prepare it, so nothing stays prepared without a record
+ *   PREPARE-2  a claim is unprepared only when no pod on the node uses it any more
  */
 export class ClaimManager {
   readonly #options: ClaimManagerOptions;
@@ -113,7 +113,7 @@ export class ClaimManager {
         const others = claim.podUids.filter((uid) => uid !== podUid);
         if (others.length > 0) state.set(claim.uid, { ...claim, podUids: others });
         else {
-          for (const name of Object.keys(claim.drivers)) await this.#driver(name).unprepare(nameOf(claim)); // DRA-2
+          for (const name of Object.keys(claim.drivers)) await this.#driver(name).unprepare(nameOf(claim)); // PREPARE-2
           state.delete(claim.uid);
         }
         await this.#save(state);
@@ -147,7 +147,7 @@ export class ClaimManager {
     const record = () =>
       state.set(uid, { namespace, name, uid, podUids, drivers: Object.fromEntries(answers) });
     record();
-    await this.#save(state); // DRA-1
+    await this.#save(state); // PREPARE-1
     for (const [driver, devices] of answers) {
       if (devices !== null) continue;
       const prepared = await this.#driver(driver).prepare({ namespace, name, uid });

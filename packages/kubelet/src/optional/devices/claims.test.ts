@@ -158,7 +158,7 @@ suite('claims for devices', () => {
     assert.deepEqual(await manager.grants(pod, { name: 'other' }), []);
   });
 
-  test('DRA-1 DRA-2 a restarted kubelet unprepares a claim when its last pod is gone', async () => {
+  test('PREPARE-1 PREPARE-2 a restarted kubelet unprepares a claim when its last pod is gone', async () => {
     const manager = newManager();
     await manager.prepare(podOf('b'));
     await manager.release('a');
