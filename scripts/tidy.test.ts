@@ -6,6 +6,7 @@ import { definitionNames, definitionOf } from '@kubelab/api/server';
 import { KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
 import { bareDiscards, bareRecursiveDeletes } from './tidy/discards.ts';
 import { FOLDER_LAYERS } from './tidy/folder-layers.ts';
+import { ambiguousInvariants, idsIn } from './tidy/invariants.ts';
 import { modeTests } from './tidy/modes.ts';
 import { missingHeaders } from './tidy/reading-orders.ts';
 import { importsOf, readSourceFiles, sourceFile } from './tidy/source-files.ts';
@@ -79,6 +80,7 @@ const read = (path: string) => sourceFile(path, readFileSync(join(ROOT, path), '
 const everything = readSourceFiles(ROOT);
 const files = everything.filter(({ path }) => /^packages\/[^/]+\/src\//.test(path));
 const sources = files.filter(({ isTest }) => !isTest);
+const scriptsOfPackages = globSync('packages/*/src/**/*.sh', { cwd: ROOT }).map(read);
 
 /** The files that the packages export. */
 const entryFiles = PACKAGE_NAMES.flatMap((pkg) => {
@@ -170,10 +172,7 @@ suite('tidy', () => {
   });
 
   test('recursive deletes use removeTree, or rm --one-file-system in a shell', () => {
-    const scripts = globSync('packages/*/src/**/*.sh', { cwd: ROOT }).map((path) =>
-      sourceFile(path, readFileSync(join(ROOT, path), 'utf8')),
-    );
-    assert.deepEqual(bareRecursiveDeletes([...everything, ...scripts]), []);
+    assert.deepEqual(bareRecursiveDeletes([...everything, ...scriptsOfPackages]), []);
   });
 
   test('the spread operator is never applied directly to an array or object literal', () => {
@@ -268,18 +267,17 @@ suite('tidy', () => {
     assert.deepEqual(wrong, []);
   });
 
+  test('each invariant has one definition', () => {
+    const readmes = DOCUMENTED.map((folder) => read(`${folder}/README.md`));
+    assert.deepEqual(ambiguousInvariants([...everything, ...scriptsOfPackages], readmes), []);
+  });
+
   test('every invariant in a README also appears in the code and in a test title', () => {
-    // Exclude names such as UTF-8, which look like invariant IDs.
-    const standards = /^(UTF|SHA|CRC|HTTP|RFC|ISO|AES|ED)-/;
     const wrong: string[] = [];
     for (const pkg of DOCUMENTED) {
       const readme = join(ROOT, pkg, 'README.md');
       if (!existsSync(readme)) continue;
-      const ids = new Set(
-        [...readFileSync(readme, 'utf8').matchAll(/(?<![\w-])[A-Z]{2,}(?:-[A-Z]+)?-\d+(?![\w-])/g)]
-          .map(([id]) => id)
-          .filter((id) => !standards.test(id)),
-      );
+      const ids = idsIn(readFileSync(readme, 'utf8'));
       const own = everything.filter(({ path }) => path.startsWith(`${pkg}/`));
       for (const id of ids) {
         // Look for the invariant's ID in every file except `.test.ts` files. Test helpers are searched too, because an invariant that spans

@@ -7,6 +7,9 @@
  * `upgradeElsewhere` are for requests that take over the connection, such as `kubectl exec`.
  *
  * In Kubernetes: `DefaultBuildHandlerChain` in staging/src/k8s.io/apiserver/pkg/server/config.go.
+ *
+ * Invariants
+ *   SERVE-1  every request gets a response, and none can crash the server (fuzz.test.ts)
  */
 import { ApiError, errors } from '@kubelab/api';
 import { hasProtobuf, type ServedResource } from '@kubelab/api/server';

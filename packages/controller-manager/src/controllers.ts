@@ -4,6 +4,10 @@
  * never call each other: one writes an object, and the next one sees it.
  *
  * In Kubernetes: `NewControllerDescriptors` in cmd/kube-controller-manager/app/controller_descriptor.go.
+ *
+ * Invariants
+ *   CONVERGE-1  after any edits and lost events, the cluster converges to the desired state
+ *   CONVERGE-2  two simultaneous leaders reach the same state as one
  */
 import { networkInterfaces } from 'node:os';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';

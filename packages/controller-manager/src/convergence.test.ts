@@ -113,11 +113,11 @@ async function act(harness: Harness, action: (typeof actions)[number], luck: num
   if (action === 'time') await harness.pass(1_000 * (luck % 60));
 }
 
-for (const [id, leaders] of [
-  ['CONVERGE-1', 1],
-  ['CONVERGE-2', 2],
+for (const [title, leaders] of [
+  ['CONVERGE-1 with one leader', 1],
+  ['CONVERGE-2 with two leaders', 2],
 ] as const) {
-  test(`${id} with ${leaders} leader(s), the cluster converges after random edits and failures, and then writes stop`, async () => {
+  test(`${title}, the cluster converges after random edits and failures, and then writes stop`, async () => {
     const step = fc.tuple(fc.constantFrom(...actions), fc.nat(1000));
     await fc.assert(
       fc.property(fc.array(step, { maxLength: 15 }), fc.nat(), async (steps, seed) => {
@@ -137,7 +137,7 @@ for (const [id, leaders] of [
         await harness.pass(60_000);
         client.clearActions();
         await harness.pass(60_000);
-        assert.deepEqual(client.writes(), [], `${id}: not at rest`);
+        assert.deepEqual(client.writes(), [], 'not at rest');
 
         const deployment = client.find(Deployment, 'default/web');
         const wanted = deployment?.spec.replicas;
@@ -145,15 +145,15 @@ for (const [id, leaders] of [
         const running = client.objects(Pod).filter(({ status }) => status?.phase === 'Running');
         // Ignore pods without an owner. They were orphaned, and the ReplicaSet that could have adopted them was deleted too.
         const owned = running.filter(({ metadata }) => (metadata.ownerReferences ?? []).length > 0);
-        assert.equal(owned.length, wanted, `${id}: pods`);
+        assert.equal(owned.length, wanted, 'pods');
         assert(
           owned.every(({ spec }) => spec.containers[0]?.image === image),
-          `${id}: an old image runs`,
+          'an old image runs',
         );
         assert.equal(deployment?.status?.availableReplicas ?? 0, wanted);
         const subsets = client.find(Endpoints, 'default/web')?.subsets ?? [];
         const addresses = subsets.flatMap((subset) => subset.addresses ?? []);
-        assert.equal(addresses.length, running.length, `${id}: endpoints`);
+        assert.equal(addresses.length, running.length, 'endpoints');
         harness.stop();
       }),
       { numRuns: repetitions(40) },

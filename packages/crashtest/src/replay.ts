@@ -43,7 +43,7 @@ export class Replayer {
     }
   }
 
-  /** FIND-1: the recorded symptom is a finding if it appears once. Any other difference has to appear in two attempts. */
+  /** The recorded symptom is a finding if it appears once more. Any other difference has to appear in two attempts (FIND-1). */
   result(): Pick<Report, 'findings' | 'intermittent' | 'trials' | 'replay'> {
     const { recurred, judged, accepted, withoutVerdict } = this.#counts;
     const idsOf = ({ symptoms }: Finding) => symptoms.map((symptom) => this.#idOf(symptom));

@@ -13,6 +13,7 @@
  * Writes: pods/binding, pods/status (PodScheduled, nominatedNodeName), events.
  * Invariants
  *   SCHED-4  only pods whose schedulerName is one of ours are touched
+ *   SCHED-5  whatever errors occur, no node is overcommitted, and no pod is bound twice
  */
 import { isTerminating } from '@kubelab/api';
 import type { PlacementTable } from '@kubelab/api/placement';

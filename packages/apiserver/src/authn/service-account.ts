@@ -56,9 +56,9 @@ const STALE_TOKEN = 'authentication.k8s.io/stale-token';
 /**
  * Tokens of service accounts, signed by the API server and bound to existing objects.
  * Invariants
- *   TOKEN-2  the algorithm is determined by the key, never by the token
  *   TOKEN-1  a token becomes invalid when its service account or the pod to which it is bound is deleted, even if that object is recreated
  *            with the same name
+ *   TOKEN-2  the algorithm is determined by the key, never by the token
  */
 export class ServiceAccountTokens implements TokenAuthenticator {
   readonly #options: ServiceAccountTokensOptions;

@@ -12,6 +12,8 @@
  * Invariants
  *   CACHE-1  `revision` never decreases while the cache is synced
  *   CACHE-2  when `revision` is R, every cache has exactly the objects that the store had at revision R
+ *   CACHE-3  lists and watches never miss, repeat or reorder events; a revision that is too old gets 410
+ *   CACHE-4  a consistent read sees every write that any API server has acknowledged before the read began
  */
 import {
   assertShared,

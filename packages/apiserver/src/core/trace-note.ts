@@ -7,7 +7,7 @@ const TIME_MS_MAX = 9e12;
 
 /**
  * Reads a trace note, the content of a `Kubelab-Trace` header. Keeps only known fields and truncates them to their limits. Returns
- * undefined for an invalid note, so that a note can never make a request fail (TRACE-2).
+ * undefined for an invalid note. TRACE-2: a note can never make a request fail.
  */
 export function noteOf(value: unknown): TraceNote | undefined {
   const { by, causes, work, node, service } = fieldsOf(value);

@@ -72,7 +72,7 @@ export async function labFor<T extends Named>(lesson: Lesson, options: T): Promi
 
 /**
  * There are two labs for lessons: an ordinary one and one with systemd. Throws a usage error if `lab` is the wrong one for this lesson.
- * LEARN-2: the other lab is never started from the dashboard or from a lesson's terminal.
+ * The other lab is never started from the dashboard or from a lesson's terminal (LEARN-2).
  */
 export async function requireSuitable(lab: OpenLab, lesson: Lesson, { driver }: Named): Promise<void> {
   // The systemd lab can run every Killercoda scenario, even one that does not need systemd, because Killercoda scenarios are written for

@@ -17,9 +17,12 @@ export interface CallDeps {
 const RETRY_AFTER_MAX_MS = 5_000;
 
 /**
- * Makes one API call, trying the servers in turn until `timeoutMs` expires. Reads are retried on the next server after any connection
- * failure. Writes are only retried if the request was definitely not sent, or if the server responded with 429 or 503 and Retry-After
- * (CLIENT-1). Throws `ApiError` for an error response, and `TransportError` if there was no response.
+ * Makes one API call, trying the servers in turn until `timeoutMs` expires. Reads are retried on the next
+ * server after any connection failure. Throws `ApiError` for an error response, and `TransportError` if there
+ * was no response.
+ *
+ * CLIENT-1: a write is only retried if it was definitely not sent, or if the server responded with 429 or 503
+ * and Retry-After.
  *
  * A write that `isPatient` may take longer than `timeoutMs` once it is sent: see `awaitWrite`.
  */

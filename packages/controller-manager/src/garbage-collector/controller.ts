@@ -11,7 +11,6 @@
  * Reads: the metadata of everything that can be deleted (own graph), the object and its owners (live, or as a write's precondition).
  * Writes: deletions, ownerReferences, the finalizers `foregroundDeletion` and `orphan`.
  * Invariants
- *   GC-1  the dependents of a uid are exactly the graph nodes that name it as an owner
  *   GC-2  nothing is deleted while one of its owners exists in the API server with the referenced uid; an owner whose kind
  *         cannot be looked up is assumed to exist
  */

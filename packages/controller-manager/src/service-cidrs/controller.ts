@@ -1,4 +1,8 @@
-/** Service CIDR controller — reports when a range of Service addresses may be used, and delays its deletion until no address needs it. */
+/**
+ * The Service CIDR controller reports when a range of Service addresses may be used, and delays its deletion.
+ * Invariants
+ *   CIDR-1  a ServiceCIDR is deleted only when no IPAddress depends on it
+ */
 import { getCondition, IPAddress, isTerminating, ServiceCIDR } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';

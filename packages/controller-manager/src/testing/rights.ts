@@ -6,7 +6,7 @@ import { uncovered } from '../../../apiserver/src/authz/rules.ts';
 import { controllerNamed } from '../controllers.ts';
 import { accountOf } from '../service-account-clients.ts';
 
-/** ROLE-1: records each request that a controller makes without having the RBAC permission for it through its service account. */
+/** Records each request for which a controller's service account lacks the RBAC permission (ROLE-1). */
 export class Rights {
   readonly refused = new Set<string>();
   readonly #controller = new AsyncLocalStorage<string>();

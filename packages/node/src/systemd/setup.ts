@@ -104,7 +104,7 @@ async function credentialFiles(config: string): Promise<Files> {
   };
 }
 
-/** Installs the default files with `machine.sh`. SYSTEMD-2: files that the user has edited or deleted are not overwritten or recreated. */
+/** Installs the default files with `machine.sh`. It leaves the user's changes alone (SYSTEMD-2). */
 async function installDefaults(files: Files): Promise<void> {
   await writeFiles(DEFAULTS, files);
   if ((await runHere(['bash', MACHINE, 'install'])) !== 0)

@@ -48,16 +48,16 @@ export function bootFiles(runtimeEnv: Readonly<Record<string, string | undefined
     value ? `${name}=${JSON.stringify(value)}\n` : [],
   );
   return {
-    // SYSTEMD-1: turn the watchdog off, because the watchdog device belongs to the host.
+    // Turn the watchdog off, because the watchdog device belongs to the host (SYSTEMD-1).
     //
     // Keep the stop timeout short, because a shutdown waits for the whole timeout if a pod's process ignores SIGTERM.
     '/run/systemd/system.conf.d/kubelab.conf': '[Manager]\nRebootWatchdogSec=off\nDefaultTimeoutStopSec=5s\n',
-    // SYSTEMD-1: journald must not read the kernel log or change the audit settings, because both belong to the host.
+    // journald must not read the kernel log or change the audit settings, because both belong to the host (SYSTEMD-1).
     '/run/systemd/journald.conf.d/kubelab.conf':
       '[Journal]\nStorage=persistent\nSystemMaxUse=64M\nReadKMsg=no\nAudit=\n',
     '/run/systemd/system/kubelab-node.service': NODE_UNIT,
     '/run/systemd/system/multi-user.target.d/kubelab.conf': '[Unit]\nWants=kubelab-node.service\n',
-    // SYSTEMD-1: clear ExecStartPre, because Debian's unit would run modprobe.
+    // Clear ExecStartPre, because Debian's unit would run modprobe (SYSTEMD-1).
     '/run/systemd/system/containerd.service.d/00-kubelab.conf':
       '[Service]\nExecStartPre=\nEnvironmentFile=/run/kubelab/containerd.env\n',
     '/run/kubelab/containerd.env': variables.join(''),

@@ -1,5 +1,5 @@
 import { type DeepReadonly, type Node, resourceAmounts, type ResourceAmounts } from '@kubelab/api';
-import { assert, assertShared } from '@kubelab/component-base';
+import { assertShared, must } from '@kubelab/component-base';
 import { hasPodAffinity, type PodInfo } from './pod-info.ts';
 
 export type AnyNode = DeepReadonly<Node>;
@@ -8,11 +8,7 @@ export type AnyNode = DeepReadonly<Node>;
 const NO_IMAGES: ReadonlyMap<string, number> = new Map();
 const NO_PODS: readonly PodInfo[] = [];
 
-/**
- * One node with the pods on it (bound, or assumed to be) and their resource totals.
- * Invariant
- *   SCHED-2  `requested` is always the sum of the pods' requests
- */
+/** One node with the pods on it (bound, or assumed to be) and the sum of their requests (SCHED-2). */
 export class NodeInfo {
   readonly name: string;
   /** The node's index in the cache's node list. */
@@ -35,8 +31,7 @@ export class NodeInfo {
     return this.#node !== undefined;
   }
   get node(): AnyNode {
-    assert(this.#node !== undefined, 'SCHED-2', `node ${this.name} is not known`);
-    return this.#node;
+    return must(this.#node, 'the Node object');
   }
   get labels(): Readonly<Record<string, string>> {
     return this.#node?.metadata.labels ?? {};

@@ -2,7 +2,8 @@
  * Selects the folders of a node that hold data: those of `hostPath` and `local` volumes, and the static pod
  * manifests. Pure.
  *
- * DATA-1: such a folder never includes the node's own state, a mount of the host, or another file system.
+ * Invariants
+ *   DATA-1  such a folder never includes the node's own state, a mount of the host, or another file system
  */
 import { posix } from 'node:path';
 import type { CronJob, Deployment, KubeObject, PersistentVolume, Pod, PodSpec } from '@kubelab/api';

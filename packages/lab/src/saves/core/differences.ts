@@ -198,8 +198,8 @@ function amendment(key: string, then: Stored, now: Stored, nodes: ReadonlySet<st
 }
 
 /**
- * RESET-2: returns a copy of the saved object in which fields reported by running components, such as a pod's status, have their live
- * values. Returns undefined if the object has no such fields.
+ * Returns a copy of the saved object in which fields reported by running components, such as a pod's status, have their live
+ * values (RESET-2). Returns undefined if the object has no such fields.
  */
 function withReports(
   key: string,
