@@ -8,8 +8,8 @@ export type WatchEventType = 'ADDED' | 'MODIFIED' | 'DELETED';
 /**
  * One version of one object. Its JSON text is stored inside its watch frame, so that watch events need no copy:
  *
- *   {"type":"MODIFIED","object":{"kind":"Pod","apiVersion":"v1","metadata":{"resourceVersion":"7","name":"web",…}}\n
- *                               └──────────────────────────── bytes ────────────────────────────────────────┘
+ *   {"type":"MODIFIED","object":{"kind":"Pod","metadata":{"resourceVersion":"7","name":"web",…}}}\n
+ *                               └─────────────────────────── bytes ────────────────────────────┘
  *
  * Managed fields are stored separately: only `whole` and `wholeFrame` include them. The frame, the parsed object and its copies do not.
  * The parsed object is shared and therefore read-only; code that changes it needs a `copy`.

@@ -150,9 +150,10 @@ async function foundingIn(folder: string, options: StartUpOptions): Promise<Foun
   const hasData =
     (await disk.list(options.walDir ?? join(folder, 'wal'))).length > 0 ||
     (await disk.list(join(folder, 'snap'))).length > 0;
+  // Such data was written by a version without founding records. Its members used their flags at each start,
+  // and their logs started at 1.
   const founding = hasData
-    ? // Written by a version without founding records. Its members used their flags at each start, and their logs started at 1.
-      { ...foundingOf(cluster), first: NOTHING }
+    ? { ...foundingOf(cluster), first: NOTHING }
     : {
         ...(await (options.join?.() ?? foundingOf(cluster))),
         incarnation: options.random.uuid(),

@@ -243,7 +243,7 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
       <div class="lesson-buttons">
         {button('Previous', ['back'], 'is-quiet', pageIndex === 0)}
         {button('Again', ['again'], 'is-quiet')}
-        {/* A button stays in place after use, because otherwise a second click on "Hint" would hit "Solution". */}
+        {/* Used buttons stay in place, or a second click on "Hint" would hit "Solution". */}
         {hint !== undefined && button('Hint', ['hint'], 'is-quiet', hint.length > 0)}
         {solution !== undefined && button('Solution', ['solution'], 'is-quiet', solution.length > 0)}
         {check?.isDone === false
