@@ -61,7 +61,8 @@ async function portsToOpen(plan: LabPlan): Promise<OpenPort[]> {
   };
 
   const all = componentPorts(plan);
-  const ownListener = plan.listen && balancerOf(plan).published.rest;
+  // With `--listen`, the load balancer itself may listen on all addresses, even if the plan has just changed.
+  const ownListener = balancerOf(plan).published.rest;
   const taken = new Set<OpenPort['port']>();
   for (const port of new Set(all.map((each) => Number(each.port))))
     if (port !== ownListener && !(await isFree(port))) taken.add(port);
