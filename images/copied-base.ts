@@ -29,12 +29,13 @@ const REQUIRED = [
   'sh',
   'xargs',
   // Saves and the replacement of a node need options that the applets lack.
+  'cp',
   'find',
   'rm',
   'tar',
 ];
 /** The image server needs `ldd` to put Node.js into the toolbox image. */
-const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ipvsadm', 'ctr', 'losetup', 'ldd'];
+const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ipvsadm', 'ctr', 'losetup', 'ldd', 'setfattr'];
 /** The programs that the terminal and the lesson scripts need. No editor is listed, because BusyBox includes one. */
 const FOR_LESSONS = ['bash', 'curl', 'jq', 'kubectl', 'script', 'setpriv', 'timeout'];
 const LINKS: Readonly<Record<string, string>> = {

@@ -1,6 +1,12 @@
 #!/bin/sh
-# Runs during the image build, and fills the cache of compiled code: see scripts/package/loader.ts.
-# A lab works without the cache, so no failure here stops the build.
+# The last step of the image build. It lists the image's files, and fills the cache of compiled code.
+
+# IMAGE_TREE in node-data.ts: an empty file for each file, so that saves can tell them from the user's.
+list() { (cd / && find bin etc home lib lib32 lib64 libx32 root sbin usr "$@" -print0 2>/dev/null); }
+mkdir -p /.image || exit
+(cd /.image && list -type d | xargs -0 mkdir -p && list ! -type d | xargs -0 touch) || exit
+
+# See scripts/package/loader.ts. A lab works without the cache, so no failure from here on stops the build.
 root=${0%/images/warm.sh}
 if [ -f "$root/.cache/members/current/loader.js" ]; then bundles=$root/.cache/members/current cache=$root/.cache/members/current
 elif [ -f "$root/dist/loader.js" ]; then bundles=$root/dist cache=$NODE_COMPILE_CACHE

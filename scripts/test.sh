@@ -26,7 +26,7 @@ fi
 
 # Each program is listed as COMMAND:PACKAGE. Without root or apt, missing programs are not installed, and the tests that need them are
 # skipped.
-programs='dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 busybox:busybox-static jq:jq curl:curl shellcheck:shellcheck chromium:chromium'
+programs='dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 busybox:busybox-static jq:jq setfattr:attr curl:curl shellcheck:shellcheck chromium:chromium'
 packages=libfaketime
 # A unit test runs the pause program of the other architecture, and CI does not allow it to be skipped.
 [ "${CI:-}" != true ] || programs="$programs qemu-aarch64-static:qemu-user-static"

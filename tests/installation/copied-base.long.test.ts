@@ -5,10 +5,12 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
+import type { KubeObject } from '@kubelab/api';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { importCopiedBase } from '../../images/base.ts';
 import { docker } from '../../packages/lab/src/drivers/docker/engine.ts';
-import { copyData } from '../../packages/lab/src/saves/copy-data.ts';
+import { copyData, DATA_VERSION } from '../../packages/lab/src/saves/copy-data.ts';
+import { DataRestore } from '../../packages/lab/src/saves/restore-data.ts';
 import { unpack } from '../../packages/lab/src/drivers/volume-archive.ts';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { execute, ownName, ROOT } from '../support/lab.ts';
@@ -35,6 +37,7 @@ suite("the base image from the machine's programs", { skip, timeout: 900_000 }, 
       '--cap-add=SYS_TIME',
       '--network=none',
       `--volume=${ROOT}/packages/node/src/reap.sh:/reap.sh:ro`,
+      `--volume=${ROOT}/images/warm.sh:/warm.sh:ro`,
     ];
     await docker(
       'run',
@@ -72,5 +75,37 @@ suite("the base image from the machine's programs", { skip, timeout: 900_000 }, 
     await inside('rm -r --one-file-system /volumes');
     await unpack(place, [], join(folder, 'node.tar'));
     assert.deepEqual(await copyData([place], [], mkdtempSync(join(folder, 'restored-'))), saved);
+  });
+
+  test('hostPath folders and files can be saved and restored, with their attributes', async () => {
+    const via = ['docker', 'exec', '--interactive', name];
+    const open = async () => {
+      const mountInfo = await inside('cat /proc/self/mountinfo');
+      const locate = (rest: string) => ({ root: '', rest });
+      return { via, hostMounts: ['/pv/dir/host'], mountInfo, imageTree: '/.image', locate };
+    };
+    const node = { manifests: '/manifests', ownManifests: [], hasContainers: true, open };
+    const place = { name: 'node', path: '/state/kubelet/volumes', via, node };
+    const volumes = ['/pv/dir', '/pv/file', '/etc/ssl'].map((path) => ({
+      kind: 'PersistentVolume',
+      spec: { local: { path } },
+    })) as unknown as KubeObject[];
+    const write = (text: string) =>
+      inside(`echo ${text} | tee /pv/dir/a /pv/dir/host/a /pv/file /etc/ssl/mine`);
+    const target = mkdtempSync(join(folder, 'paths-'));
+
+    // This step of the image build also runs on the base's programs.
+    await inside('sh /warm.sh; mkdir -p /pv/dir/host');
+    await write('saved');
+    await inside('setfattr -n user.a -v 1 /pv/file /pv/dir/a');
+    const saved = await copyData([place], volumes, target);
+    await write('later');
+    await inside('setfattr -n user.b -v 1 /pv/file /pv/dir');
+
+    await using restore = new DataRestore({ ...saved, version: DATA_VERSION }, target, volumes);
+    await restore.swap(await restore.stage([place]));
+    const files = await inside('cat /pv/dir/a /pv/file /etc/ssl/mine /pv/dir/host/a');
+    assert.equal(files, `${'saved\n'.repeat(3)}later\n`);
+    assert.deepEqual((await restore.stage([place])).folders, []);
   });
 });

@@ -1,7 +1,8 @@
 // needs: engine
 /** Checks that every command agrees on what a lab's data is, with real containers on both drivers. */
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
@@ -37,7 +38,11 @@ const pod = (
         name: 'main',
         image: TEST_IMAGE,
         command: ['sh', '-c', script],
-        volumeMounts: Object.keys(volumes).map((volume) => ({ name: volume, mountPath: `/${volume}` })),
+        volumeMounts: Object.keys(volumes).map((volume) => ({
+          name: volume,
+          mountPath: `/${volume}`,
+          readOnly: volume.startsWith('read'),
+        })),
       },
     ],
   },
@@ -60,11 +65,24 @@ const hostPathVolume = (name: string, path: string) => [
 ];
 const from = (claimName: string) => ({ persistentVolumeClaim: { claimName } });
 
-for (const driver of ['netns', 'docker'])
-  suite(`the data of a ${driver} lab`, { skip, timeout: 1_500_000 }, () => {
-    const lab = new TestLab(`data-${driver}`);
+/** Makes a folder like a container's home folder, which cannot hold another overlay. */
+const MOUNT_OVERLAY =
+  'cd "$0"; mkdir l u w; mount -t overlay -o lowerdir=l,upperdir=u,workdir=w overlay "$0"';
+/** Creates 21 nested folders with names of 200 characters. */
+const LONG_PATH = 'for _ in $(seq 21); do mkdir $(printf %0200d 0); cd -P 0*; done; echo deep >file';
+
+for (const [driver, isOnOverlay] of [
+  ['netns', false],
+  ['netns', true],
+  ['docker', false],
+] as const)
+  suite(`the data of a ${driver} lab${isOnOverlay ? ' on an overlay' : ''}`, {
+    skip,
+    timeout: 1_500_000,
+  }, () => {
+    const lab = new TestLab(`data-${isOnOverlay ? 'overlay' : driver}`);
     const host = join(lab.home, 'host');
-    const FILES = ['standard/f', 'pv/f', 'opt/f', 'inner/f', 'etcapp/f', 'single', 'data/f'];
+    const FILES = 'standard/f pv/f opt/f inner/f etcapp/f single data/f logs/f desktop/f odd'.split(' ');
     let stopEngine = async () => {};
 
     const sh = (name: string, script: string) => lab.kubectlOk(['exec', name, '--', 'sh', '-ec', script]);
@@ -88,6 +106,7 @@ for (const driver of ['netns', 'docker'])
 
     before(async () => {
       if (driver === 'docker') stopEngine = await startEngine();
+      if (isOnOverlay) execFileSync('sh', ['-ec', MOUNT_OVERLAY, lab.home]);
       mkdirSync(host);
       const config = join(lab.home, 'lab.json');
       const nodes = [{}, { mounts: [{ hostPath: host, containerPath: '/data/app/host' }] }];
@@ -100,7 +119,13 @@ for (const driver of ['netns', 'docker'])
       await run(
         claim('standard'),
         ...hostPathVolume('manual', '/pv/manual'),
+        ...hostPathVolume('logs', '/var/log/webapp'),
+        ...hostPathVolume('desktop', '/run/desktop/mnt/host/c/data'),
         pod('app', 'node-2', {
+          logs: from('logs'),
+          desktop: from('desktop'),
+          odd: at('/srv/one\\tfile', 'FileOrCreate'),
+          nodelogs: at('/var/log', 'Directory'),
           standard: from('standard'),
           pv: from('manual'),
           opt: at('/opt'),
@@ -114,6 +139,10 @@ for (const driver of ['netns', 'docker'])
       );
     });
     after(async () => {
+      if (isOnOverlay) {
+        await lab.kubelab(['down']);
+        execFileSync('umount', [lab.home]);
+      }
       await lab.remove();
       await stopEngine();
     });
@@ -123,6 +152,7 @@ for (const driver of ['netns', 'docker'])
       await lab.ok(['save', 'one']);
       await write('damaged');
       await sh('app', 'echo later >/data/host/f; echo later >/nodeetc/probe; echo later >/node/probe');
+      await sh('app', 'echo later >/nodelogs/probe');
       const manifest = JSON.stringify(
         pod('static', 'node-1', { own: at('/later') }, 'while :; do echo x >/own/f; sleep 0.1; done'),
       );
@@ -139,7 +169,7 @@ for (const driver of ['netns', 'docker'])
 
       await lab.ok(['reset', 'one']);
       await expect('saved');
-      assert.equal(await onNode('node-2', 'cat /etc/probe /probe'), 'later\nlater\n');
+      assert.equal(await onNode('node-2', 'cat /etc/probe /probe /var/log/probe'), 'later\n'.repeat(3));
       assert.equal(readFileSync(join(host, 'f'), 'utf8'), 'later\n');
       assert.equal(await onNode('node-1', 'find /etc/kubernetes/manifests /later -mindepth 1'), '');
 
@@ -157,7 +187,7 @@ for (const driver of ['netns', 'docker'])
       assert.equal(code, 2);
       assert.match(
         stderr,
-        /default\/manual.*\/data\/app, \/etc\/shop, \/opt, \/shop.db is stored only on node-2/,
+        /default\/desktop, default\/logs, default\/manual.*\/data\/app, \/etc\/shop, \/opt, \/shop.db, .* only on node-2/,
       );
 
       await lab.ok(['reset', 'one']);
@@ -168,48 +198,87 @@ for (const driver of ['netns', 'docker'])
 
     test('an undo restores the data of a node that the reset removed, even if its pod was gone', async () => {
       await lab.ok(['up', '--nodes', '3'], { timeoutMs: 300_000 });
+      await lab.ok(['remove', 'node-3']);
+      await lab.ok(['up', '--nodes', '3'], { timeoutMs: 300_000 });
+      await onNode('node-3', 'echo mine >/root/notes.yaml');
+      assert.match((await lab.kubelab(['remove', 'node-3'])).stderr, /the data of \/root is stored only/);
       await run(pod('late', 'node-3', { own: at('/pv/late') }));
       await sh('late', 'echo only >/own/f');
       await lab.kubectlOk(['delete', 'pod', 'late']);
 
       await lab.ok(['reset', 'two']);
       await lab.ok(['reset', 'before-reset'], { timeoutMs: 300_000 });
-      assert.equal(await onNode('node-3', 'cat /pv/late/f'), 'only\n');
+      assert.equal(await onNode('node-3', 'cat /pv/late/f /root/notes.yaml'), 'only\nmine\n');
       assert.match(
         (await lab.kubelab(['remove', 'node-3'])).stderr,
-        /the data of \/pv\/late is stored only on node-3/,
+        /the data of \/pv\/late, \/root is stored only on node-3/,
       );
       await lab.ok(['remove', 'node-3', '--delete-data']);
     });
 
-    test("a folder that the user filled below /usr is data, but one with the system's files is not", async () => {
+    test("what the user created in a volume is data, but the system's files beside it are not", async () => {
       const page = join(lab.home, 'page');
-      const copy = (text: string, target: string) => {
+      const files = [
+        '/usr/share/site/pages/page',
+        '/app.conf',
+        '/etc/app.conf',
+        '/srv/site/page',
+        '/usr/sbin/mine',
+      ];
+      const copy = async (text: string) => {
         writeFileSync(page, text);
-        return lab.ok(['cp', page, `node-1:${target}`]);
+        utimesSync(page, 0, 0);
+        for (const file of files) await lab.ok(['cp', page, `node-1:${file}`]);
       };
       await lab.ok(['save', 'without-site']);
-      await copy('first', '/usr/share/site/pages/');
-      await copy('first', '/app.conf');
-      const volumes = {
+      await onNode('node-1', 'mkdir -p /usr/share/site/pages /srv/site');
+      await copy('first');
+      const site = pod('site', 'node-1', {
         site: at('/usr/share/site'),
         conf: at('/app.conf', 'File'),
-        usrbin: at('/usr/bin'),
-        ssl: at('/etc/ssl'),
-      };
-      await run(pod('site', 'node-1', volumes));
+        etcconf: at('/etc/app.conf', 'File'),
+        sbin: at('/usr/sbin'),
+        readsite: at('/srv/site'),
+        readssl: at('/etc/ssl'),
+      });
+      await run(site);
       await lab.ok(['save', 'site']);
 
-      await copy('second', '/app.conf');
-      await sh('site', 'printf second >/site/pages/page');
-      assert.equal(await sh('site', 'cat /conf'), 'second');
-      await onNode('node-1', 'printf kept >/usr/bin/later; printf too >/etc/ssl/later');
+      await copy('second');
+      assert.equal(await sh('site', 'cat /conf /etcconf'), 'secondsecond');
+      const system = (await sh('site', 'cd /sbin; find . -type f ! -name mine | head -n 1')).trim();
+      await onNode(
+        'node-1',
+        `printf kept >/etc/ssl/later; touch -d @7 /usr/sbin/${system}; : >/usr/sbin/later`,
+      );
       await lab.ok(['reset', 'site']);
       assert.equal(
-        await onNode('node-1', 'cat /usr/share/site/pages/page /usr/bin/later /etc/ssl/later'),
-        'firstkepttoo',
+        await onNode('node-1', `cat ${files.join(' ')} /etc/ssl/later`),
+        `${'first'.repeat(5)}kept`,
       );
-      await lab.ok(['reset', 'without-site']);
+      assert.equal(await onNode('node-1', `[ ! -e /usr/sbin/later ]; stat -c %Y /usr/sbin/${system}`), '7\n');
+
+      const { stderr } = await lab.kubelab(['reset', 'without-site']);
+      assert.match(stderr, /Files in .*node-1:\/srv\/site.* were left as they are/);
+      assert.equal(await onNode('node-1', `cat ${files.join(' ')}`), 'first'.repeat(5));
+    });
+
+    test('a path that is too long fails a save by name, and does not stop a reset without an undo', async () => {
+      await lab.ok(['save', 'short']);
+      await onNode('node-2', `cd /pv/manual; ${LONG_PATH}`);
+      assert.match((await lab.kubelab(['save', 'long'])).stderr, /node-2:\/pv\/manual.*cannot copy "\.\/000/);
+      assert.match((await lab.kubelab(['reset', 'short'])).stderr, /cannot copy .* Nothing was reset/s);
+
+      await lab.ok(['reset', 'short', '--no-undo']);
+      assert.equal(await onNode('node-2', 'ls /pv/manual'), 'f\n');
+    });
+
+    test("volumes and the user's files outlast a stop", async () => {
+      await onNode('node-1', 'mkdir -p /mnt/prepared; echo mine | tee /root/notes.yaml /mnt/prepared/page');
+      await lab.ok(['stop']);
+      await lab.ok(['start'], { timeoutMs: 300_000 });
+      await expect('offline');
+      assert.equal(await onNode('node-1', 'cat /root/notes.yaml /mnt/prepared/page'), 'mine\nmine\n');
     });
 
     test('a backup of a pod that keeps writing shows one point in time, and has all data', async () => {
@@ -217,6 +286,7 @@ for (const driver of ['netns', 'docker'])
       await eventually('the pod counts', () => sh('counter', 'cat /own/z'), 30_000, 500);
       const file = join(lab.home, 'lab.backup');
       await lab.ok(['backup', file]);
+      await onNode('node-1', `cd /srv/counter; ${LONG_PATH}`);
       assert.match(
         await lab.ok(['down']),
         /including the data of default\/standard, .*node-1:\/srv\/counter/,

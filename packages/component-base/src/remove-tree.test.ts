@@ -18,6 +18,15 @@ function folders() {
   return { ...root, at };
 }
 
+test('removeTree deletes folders that are nested beyond the limit for a path', async () => {
+  using root = folders();
+  const script = 'for _ in $(seq 21); do mkdir $(printf %0200d 0); cd -P 0*; done';
+  execFileSync('bash', ['-ec', script], { cwd: root.at('tree'), stdio: 'ignore' });
+
+  await removeTree(root.at('tree'));
+  assert.deepEqual(fs.readdirSync(root.path), ['alias', 'user']);
+});
+
 const removals: ((path: string) => Promise<void> | void)[] = [removeTree, removeTreeSync];
 for (const remove of removals) {
   test(`${remove.name} does not follow symlinks, and accepts a missing path`, async () => {

@@ -1,8 +1,10 @@
 /** Recursive deletion that never reaches into a mount, such as a user's folder or an NFS volume. */
+import { execFile } from 'node:child_process';
 import { lstatSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { expecting } from './errors.ts';
+import { promisify } from 'node:util';
+import { expecting, hasCode } from './errors.ts';
 
 const MOUNT_INFO = '/proc/self/mountinfo';
 /** Another process may be deleting the same files. */
@@ -13,7 +15,11 @@ export async function removeTree(path: string): Promise<void> {
   const folder = realFolder(path);
   if (folder !== undefined)
     rejectMounts(path, folder, process.platform === 'linux' ? await readFile(MOUNT_INFO, 'utf8') : undefined);
-  await rm(path, { recursive: true, force: true });
+  await rm(path, { recursive: true, force: true }).catch(async (error: unknown) => {
+    // A pod can nest folders beyond the system's limit for a path, which Node.js cannot delete.
+    if (!hasCode(error, 'ENAMETOOLONG')) throw error;
+    await promisify(execFile)('rm', ['-rf', '--', path]);
+  });
 }
 
 export function removeTreeSync(path: string): void {

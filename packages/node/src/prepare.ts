@@ -4,13 +4,13 @@ import { constants, existsSync } from 'node:fs';
 import { access, mkdir, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { MANIFESTS } from '@kubelab/api/node-data';
+import { DESKTOP_DISKS, isAtOrBelow, MANIFESTS, STORED_FOLDERS } from '@kubelab/api/node-data';
 import { LAB_VOLUMES_DIR } from '@kubelab/api/storage-class';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import { isBlank, replaceFile } from '@kubelab/component-base/durable-files';
 import { harmless, ifMissing } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
-import { removeTree } from '@kubelab/component-base/remove-tree';
+import { mountsWithin, removeTree } from '@kubelab/component-base/remove-tree';
 import { renewedKubeconfig } from '@kubelab/lab/folder';
 import { holdsNodeState, type NodeMount } from '@kubelab/lab/plan';
 import { findNatTool, findProgram, missingControllers } from '@kubelab/lab/processes';
@@ -56,10 +56,12 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   const cgroup = flags['cgroup-parent'];
   await makeWritable(cgroup === undefined, log);
   // Mount /var/log from the data folder, so that each node has separate logs that survive a restart.
-  await mkdir(join(flags['data-dir'], 'log'), { recursive: true });
-  await run('mount', ['--rbind', join(flags['data-dir'], 'log'), '/var/log']).catch((error: unknown) => {
+  const logs = join(flags['data-dir'], STORED_FOLDERS['/var/log']);
+  await mkdir(logs, { recursive: true });
+  await run('mount', ['--rbind', logs, '/var/log']).catch((error: unknown) => {
     log.warn('could not give the node its own log folder', { err: errorMessage(error) });
   });
+  await storeDesktopDisks(join(flags['data-dir'], STORED_FOLDERS[DESKTOP_DISKS]));
   for (const [source, target] of await createStandardFolders(flags['data-dir'], flags.name)) {
     // On `netns`, this may be the host's link to a disk that the node does not have. Only the node's copy is removed.
     if (!existsSync(target)) await rm(target, { force: true });
@@ -97,6 +99,18 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
     (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
   );
   return { isWritable, missing };
+}
+
+/** Keeps the volumes at Docker Desktop's usual path on disk, although the rest of `/run` is in memory. */
+async function storeDesktopDisks(folder: string): Promise<void> {
+  // The engine may have mounted the user's real folders there. They must stay visible.
+  const mounts = mountsWithin(await readFile('/proc/self/mountinfo', 'utf8'), '/run/desktop');
+  if (mounts.some((point) => isAtOrBelow(DESKTOP_DISKS, point))) return;
+
+  await mkdir(folder, { recursive: true });
+  for (const point of mounts.filter((each) => isAtOrBelow(each, DESKTOP_DISKS)))
+    await bind(point, folder + point.slice(DESKTOP_DISKS.length));
+  await bind(folder, DESKTOP_DISKS, '--rbind');
 }
 
 /** On a kernel without nftables, makes the node's processes use the legacy variants of the iptables programs. */

@@ -95,7 +95,7 @@ suite('backup files', () => {
       await writeFile(path, content);
       await assert.rejects(readHeader(path), /is not a lab backup, or is damaged/);
     }
-    await assert.rejects(readHeader(await written('later', { ...HEADER, version: 3 })), /a newer kubelab/);
+    await assert.rejects(readHeader(await written('later', { ...HEADER, version: 4 })), /a newer kubelab/);
     const members = [{ kind: '../..', index: 1 }];
     const strange = await written('strange', { ...HEADER, plan: { ...PLAN, members } });
     await assert.rejects(readHeader(strange), /the lab's configuration is missing/);
@@ -107,7 +107,10 @@ suite('backup files', () => {
     for (const content of [flipped, bytes.subarray(0, -20)]) {
       await writeFile(path, content);
       const target = await mkdtemp(join(folder, 'target-'));
-      await assert.rejects(unpackBackup(path, target), /is damaged: unexpected end of file/);
+      await assert.rejects(
+        unpackBackup(path, target),
+        /is damaged: (unexpected end of file|incorrect data check)/,
+      );
     }
   });
 });

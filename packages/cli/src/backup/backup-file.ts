@@ -6,7 +6,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
-import { attempt, harmless, naming } from '@kubelab/component-base';
+import { attempt, errorMessage, harmless, naming } from '@kubelab/component-base';
 import { renameDurably } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { migratePlan } from '@kubelab/lab';
@@ -23,7 +23,7 @@ import {
   membersOf,
   withoutCredentials,
 } from '@kubelab/lab/plan';
-import { FOLDER_ARCHIVE } from '@kubelab/lab/saves';
+import { type DataVersion, FOLDER_ARCHIVE, isDataVersion } from '@kubelab/lab/saves';
 import { extract } from 'tar-stream';
 
 /**
@@ -33,7 +33,7 @@ import { extract } from 'tar-stream';
 export interface BackupHeader {
   readonly format: 'kubelab-backup';
   /** Version 1 only has the volumes of the built-in storage classes, in a layout that depends on the driver. */
-  readonly version: 1 | 2;
+  readonly version: DataVersion;
   readonly madeAt: string;
   readonly plan: LabPlan;
 }
@@ -64,7 +64,7 @@ export async function removeLeftovers(file: string): Promise<void> {
     if (name.startsWith(basename(scratchPrefix(file)))) await removeTree(join(dirname(file), name));
 }
 
-/** Writes the backup atomically and durably, readable only by its owner. */
+/** Writes the backup atomically and durably, readable only by its owner. Fails if `restore` would reject it. */
 export async function writeBackup(
   path: string,
   { header, scratch, labFolder, folders }: Contents,
@@ -98,6 +98,12 @@ export async function writeBackup(
   );
   if (code !== 0 && (code !== 1 || serious !== undefined))
     throw new Error(serious ?? `tar did not finish writing ${path}`);
+
+  await validateBackup(unfinished, { file: 'it', bytesMax: Infinity }).catch((cause: unknown) => {
+    throw new Error(`${path} was not written, because it could not be restored: ${errorMessage(cause)}`, {
+      cause,
+    });
+  });
   await renameDurably(unfinished, path).catch(naming(path));
 }
 
@@ -108,7 +114,7 @@ export async function readHeader(path: string): Promise<BackupHeader> {
     () => JSON.parse(text ?? '') as { format?: unknown; version?: unknown; plan?: unknown },
   );
   if (header?.format !== 'kubelab-backup') throw new Error(`${path} is not a lab backup, or is damaged`);
-  if (header.version !== 1 && header.version !== 2)
+  if (!isDataVersion(header.version))
     throw new Error(`${path} has format version ${String(header.version)}, which needs a newer kubelab`);
   if (!isPlan(header.plan)) throw new Error(`${path} is damaged: the lab's configuration is missing`);
   return { ...(header as BackupHeader), plan: migratePlan(header.plan) };
@@ -164,7 +170,7 @@ function isPlan(plan: unknown): plan is LabPlan {
 
 /** Unpacks a backup into an empty folder. Nothing is unpacked if the file is corrupt, too large, or has paths that escape the folder. */
 export async function unpackBackup(path: string, folder: string): Promise<void> {
-  await validateBackup(path, folder);
+  await validateBackup(path, { file: path, bytesMax: await freeBytes(folder) });
   const exact = isGnuTar() ? EXACT.extract : [];
   const tar = runTar(['--extract', ...exact, '--preserve-permissions', '--file', '-', '-C', folder]);
   const [, { code, lines }] = await Promise.all([
@@ -180,15 +186,21 @@ export async function unpackBackup(path: string, folder: string): Promise<void> 
 }
 
 /** Checks every entry, and reads to the end of the file, where the checksum is. */
-async function validateBackup(path: string, folder: string): Promise<void> {
-  const limits = { file: path, entriesMax: ENTRIES_MAX, bytesMax: await freeBytes(folder) };
+async function validateBackup(path: string, given: Pick<TarRules, 'file' | 'bytesMax'>): Promise<void> {
+  const limits = { ...given, entriesMax: ENTRIES_MAX };
   const rules: TarRules = {
     ...limits,
     isOfPods: (name) => /^data\/(shared-volumes|[^/]+\/kubelet\/volumes)\/[^/]+\/./s.test(name),
     inner(archive) {
       if (new RegExp(`^(images/saves|${DATA})/.+\\.tar$`, 's').test(archive)) {
         const isOneFolder = FOLDER_ARCHIVE.test(basename(archive));
-        return { ...limits, isOfPods: (name) => (isOneFolder ? name !== '.' : /^[^/]+\/./s.test(name)) };
+        return {
+          ...limits,
+          file: `${given.file} (${archive})`,
+          isOfPods: (name) => (isOneFolder ? name !== '.' : /^[^/]+\/./s.test(name)),
+          // A save that cannot be unpacked must not block the whole lab. A reset to it fails instead.
+          mayHaveLongNames: !archive.startsWith(DATA),
+        };
       }
       if (!archive.startsWith(`${VOLUMES}/`)) return undefined;
       const claims = archive === `${VOLUMES}/shared.tar` ? /^[^/]+\/./s : /^kubelet\/volumes\/[^/]+\/./s;
@@ -202,7 +214,7 @@ async function validateBackup(path: string, folder: string): Promise<void> {
   } catch (error) {
     if (error instanceof TarRefusal) throw error;
     rethrowReadError(path)(error);
-    throw new Error(`${path} is damaged: unexpected end of file`, { cause: error });
+    throw new Error(`${given.file} is damaged: ${errorMessage(error)}`, { cause: error });
   }
 }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, symlink as makeLink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -69,6 +69,34 @@ suite('untrusted archives', () => {
         restore(await tarOf([{ name: 'store.db' }, ...entries])),
         /was rejected: .* points outside the archive/,
       );
+  });
+
+  test('the refusal of an inner archive names it, even if much of that archive is still to be read', async () => {
+    const content = await tarOf([{ name: '../out' }, { name: 'rest', content: Buffer.alloc(4 << 20) }]);
+    await assert.rejects(
+      restore(await tarOf([{ name: 'store.db' }, { name: 'volume-data/node-1.tar', content }])),
+      /\(volume-data\/node-1\.tar\) was rejected: "\.\.\/out" points outside/,
+    );
+  });
+
+  test('a link is recognized by the bytes of its name', async () => {
+    const entries = [symlink(`${CLAIM}/é`, folder), { name: `${CLAIM}/é/${'x'.repeat(200)}` }];
+    await assert.rejects(restore(await tarOf([{ name: 'store.db' }, ...entries])), /é.* through a link/);
+  });
+
+  test('a name that is too long to unpack is rejected in the data, but not in a save', async () => {
+    const content = await tarOf([{ name: `pvc-1/${'long/'.repeat(900)}a` }]);
+    const backupOf = (name: string) => tarOf([{ name: 'store.db' }, { name, content }]);
+    await restore(await backupOf('images/saves/1/node-1.tar'));
+    await assert.rejects(restore(await backupOf('volume-data/node-1.tar')), /"pvc-1\/long.* is longer than/);
+  });
+
+  test('a backup that could not be restored is not written', async () => {
+    const scratch = await restore(await tarOf([{ name: 'store.db' }, { name: 'pki/a' }]));
+    await makeLink('/etc/passwd', join(scratch, 'pki/link'));
+    const contents = { header: { plan: {} } as BackupHeader, scratch, labFolder: scratch, folders: ['pki'] };
+    await assert.rejects(writeBackup(join(folder, 'new'), contents), /was not written.*"pki\/link"/);
+    assert.ok(!(await readdir(folder)).includes('new'));
   });
 
   test('symbolic links in volume data are restored, whatever their target', async () => {

@@ -7,12 +7,13 @@ import { gatewayAccess } from '@kubelab/lab/folder';
 import { describeLab } from '@kubelab/lab/plan';
 import {
   copyData,
-  type DataCopy,
+  type DataVersion,
   DataRestore,
   isDataCopy,
   labSite,
   readDataObjects,
   requireCopyable,
+  type VersionedCopy,
 } from '@kubelab/lab/saves';
 
 const INDEX = 'index.json';
@@ -21,24 +22,30 @@ const INDEX = 'index.json';
 export async function backUpData(lab: OpenLab, folder: string, isPartial: boolean): Promise<void> {
   const objects = await readDataObjects(await gatewayAccess(lab));
   const places = await lab.driver.volumePlaces(lab);
-  if (!isPartial) await requireCopyable(places, objects, 'kubelab backup');
+  if (!isPartial) requireCopyable(places, objects, 'kubelab backup');
 
   await mkdir(folder);
   await writeFile(join(folder, INDEX), JSON.stringify(await copyData(places, objects, folder)));
 }
 
-export async function readDataIndex(folder: string, file: string): Promise<DataCopy> {
+export async function readDataIndex(
+  folder: string,
+  file: string,
+  version: DataVersion,
+): Promise<VersionedCopy> {
+  if (version === 1) return { version, volumes: {} };
+
   const text = await readFile(join(folder, INDEX), 'utf8').catch(ifMissing);
   const copy = attempt(() => JSON.parse(text ?? '') as object | null) ?? undefined;
   if (!isDataCopy(copy)) throw new Error(`${file} is damaged: its list of volumes is missing or invalid`);
-  return copy;
+  return { ...copy, version };
 }
 
 /**
  * Restores the data of a new lab. Only its nodes are started for that, so no pod can run before its files are
  * in place.
  */
-export async function restoreData(lab: OpenLab, copy: DataCopy, folder: string): Promise<void> {
+export async function restoreData(lab: OpenLab, copy: VersionedCopy, folder: string): Promise<void> {
   if (Object.keys(copy.volumes).length + (copy.folders ?? []).length === 0) return;
   const others = lab.plan.members.flatMap(({ kind, name }) => (kind === 'node' ? [] : name));
   if (describeLab(lab.plan).hasContainers) await labSite(lab).revive(others);

@@ -5,19 +5,19 @@ import type { KubeClient } from '@kubelab/client';
 import { harmless } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
-import { declaredPaths, listData, type StoredData } from '@kubelab/lab/saves';
+import { declaredPaths, listData, type StoredData, userFoldersOf } from '@kubelab/lab/saves';
 import { claimNameOf } from './local-claims.ts';
 
 /** This timeout is short, because a paused API server never responds, and the wait delays `kubelab down`. */
 const ANSWER_MS = 1500;
 
-/** Returns the data on each node, and in the shared folder. */
-export async function storedData(lab: OpenLab, client: KubeClient): Promise<StoredData[]> {
+/** Returns the data on each node and in the shared folder, and the user's files on the node `removed`. */
+export async function storedData(lab: OpenLab, client: KubeClient, removed: string): Promise<StoredData[]> {
   const lists = [PersistentVolume, Pod, Deployment, StatefulSet, CronJob].map(async (kind) =>
     (await client.list(kind as typeof Pod)).items.map((item): KubeObject => ({ ...item, kind: kind.kind })),
   );
   const objects = (await Promise.all(lists)).flat();
-  return listData(await lab.driver.volumePlaces(lab), declaredPaths(objects));
+  return listData(await lab.driver.volumePlaces(lab), [...declaredPaths(objects), ...userFoldersOf(removed)]);
 }
 
 /** Names all of a lab's data, such as `default/db` or `node-1:/data`. The lab need not be running. */

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { naming, UsageError } from '@kubelab/component-base';
 import { openLab } from '@kubelab/lab';
 import { requireCapability } from '@kubelab/lab/plan';
-import { SaveFolder, takeTurn } from '@kubelab/lab/saves';
+import { DATA_VERSION, SaveFolder, takeTurn } from '@kubelab/lab/saves';
 import { DATA, removeLeftovers, scratchPrefix, SNAPSHOT, writeBackup } from '../backup/backup-file.ts';
 import { saveSnapshot } from '../backup/store-snapshot.ts';
 import { backUpData } from '../backup/volume-data.ts';
@@ -36,7 +36,12 @@ export const backup = defineCommand({
     await saveSnapshot(lab, join(scratch.path, SNAPSHOT));
     await backUpData(lab, join(scratch.path, DATA), flags.partial);
     await writeBackup(file, {
-      header: { format: 'kubelab-backup', version: 2, madeAt: new Date().toISOString(), plan: lab.plan },
+      header: {
+        format: 'kubelab-backup',
+        version: DATA_VERSION,
+        madeAt: new Date().toISOString(),
+        plan: lab.plan,
+      },
       scratch: scratch.path,
       labFolder: lab.folder.path,
       folders: ['pki', 'images'],

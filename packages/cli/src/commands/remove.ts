@@ -57,7 +57,7 @@ export const remove = defineCommand({
       description: 'how long to wait for the pods of the node to terminate',
     },
     'delete-data': toggle(
-      "delete the node's data, with its claims and volumes, and pods without a controller; otherwise such a node is not removed",
+      "delete the node's data and files, its claims and volumes, and pods without a controller; otherwise such a node is not removed",
     ),
     force: toggle('remove the node without draining it'),
   },
@@ -93,7 +93,7 @@ export async function removeNode(labName: string, wanted: string, options: Remov
   const isDead = status?.state !== 'running' || status.isCut === true;
   using client = await adminClient(lab);
   const lost = await vacate(client, node.name, { ...options, force: options.force || isDead }, () =>
-    storedData(lab, client),
+    storedData(lab, client, node.name),
   );
 
   await lab.driver.discard(lab, node);

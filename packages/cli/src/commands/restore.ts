@@ -14,7 +14,7 @@ import {
   requestOf,
   withGaps,
 } from '@kubelab/lab/plan';
-import { type DataCopy, SaveFolder } from '@kubelab/lab/saves';
+import { SaveFolder, type VersionedCopy } from '@kubelab/lab/saves';
 import { withArchiveFile } from '../archive-file.ts';
 import { DATA, readHeader, SNAPSHOT, unpackBackup, VOLUMES, volumeFolders } from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
@@ -63,7 +63,7 @@ async function restoreLab(file: string, name: string): Promise<void> {
   await mkdir(dirname(folder.path), { recursive: true });
   using scratch = await temporaryFolder(scratchPrefix(folder));
   await unpackBackup(file, scratch.path);
-  const copy = header.version === 1 ? { volumes: {} } : await readDataIndex(join(scratch.path, DATA), file);
+  const copy = await readDataIndex(join(scratch.path, DATA), file, header.version);
   const lab = await makeLab(folder, withGaps(header.plan, gaps), scratch.path, copy);
   if (header.plan.insecurePort !== undefined)
     tell('the unauthenticated port is not restored: open one with "kubelab up --insecure-port"');
@@ -93,7 +93,7 @@ async function makeLab(
   folder: LabFolder,
   before: LabPlan,
   scratch: string,
-  copy: DataCopy,
+  copy: VersionedCopy,
 ): Promise<OpenLab> {
   // Fail if a lab with this name was created while the backup was unpacked. Do this before the `try`, so that its cleanup cannot remove
   // that lab.

@@ -1,7 +1,7 @@
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { migrateFiles, type OpenLab, openLab, readMigrated } from '@kubelab/lab';
 import { describeLab, hasIngressOff, runsInPods } from '@kubelab/lab/plan';
-import { FIRST_READY, labSite, resetLab, takeTurn, type UndoOptions } from '@kubelab/lab/saves';
+import { DATA_VERSION, FIRST_READY, labSite, resetLab, takeTurn, type UndoOptions } from '@kubelab/lab/saves';
 import { adminClient } from '../cluster/clients.ts';
 import { startIfInterrupted } from '../cluster/finisher.ts';
 import { holdLab } from '../cluster/hold-lab.ts';
@@ -53,9 +53,9 @@ export async function resetToSave(name: string, options: ResetOptions, { warn }:
     onHold: (members) => startIfInterrupted(lab.folder, members),
   });
   const why =
-    save.folders === undefined
-      ? 'the save is from an earlier version that did not record them'
-      : 'they were there before any pod used the folder';
+    save.version < DATA_VERSION
+      ? 'the save is from an earlier version that may not have recorded them'
+      : 'they were there before any pod could write to the folder';
   if (outcome.left.length > 0)
     warn(`Files in ${outcome.left.join(', ')} were left as they are, because ${why}.`);
   await reapplySettings(lab).catch((cause: unknown) => {

@@ -6,56 +6,67 @@ import { createHash } from 'node:crypto';
 import { lstat, mkdir, opendir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import {
+  ADDED_SYSTEM_FILES,
   canWriteTo,
   HOST_PATH_RECORDS,
   type HostPathRecord,
   hostPathKind,
+  IMAGE_TREE,
   isAtOrBelow,
   KEPT_FILES,
   NODE_STATE,
+  recordedEntries,
   VOLUME_USERS,
   type VolumeUser,
 } from '@kubelab/api/node-data';
 import type { Clock, Logger } from '@kubelab/component-base';
 import { makeFolder, replaceFile } from '@kubelab/component-base/durable-files';
-import { harmless, ifMissing } from '@kubelab/component-base/errors';
+import { expecting, harmless, ifMissing } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { mountsWithin } from '@kubelab/component-base/remove-tree';
 import type { PodObject } from '../core/types.ts';
 import { namesIn, readState } from '../files.ts';
 import { runCommand } from '../machine/commands.ts';
 
-/** The root file system of a `netns` node consists of several overlays with this source. */
-const NODE_OVERLAY = ' - overlay kubelab-node ';
+/**
+ * The root file system of a `netns` node consists of several overlays with this source. If it is temporary,
+ * it also has folders from `files/root` in the node's data folder.
+ */
+const NODE_ROOT = / - overlay kubelab-node |^(\S+ ){3}\S*\/files\/root(\/\w+) \2 /;
 /** Copies the entry `$1` of the folder `$0` into the folder `$2`. The other arguments are options of tar. */
 const COPY = `set -o pipefail && entry=$1 to=$2 && shift 2 && mkdir -p "$to"
 exact='--numeric-owner --xattrs --xattrs-include=user.* --xattrs-include=security.capability'
 set -f
-tar $exact --sparse --format=posix --anchored --no-wildcards "$@" -C "$0" -cf - "$entry" | tar $exact -C "$to" -xpf - && sync -f "$to"`;
+tar $exact --sparse --format=posix --anchored --no-wildcards --no-unquote "$@" -C "$0" -cf - "$entry" |
+  tar $exact -C "$to" -xpf - && sync -f "$to"`;
 
 const CHECK_MS = 5000;
 
 export class HostData {
   readonly #rootDir: string;
   readonly #isRootTemporary: boolean;
+  readonly #imageTree: string;
   /** Changes run one at a time, because the paths of different pods can be nested. */
   #last: Promise<unknown> = Promise.resolve();
   /** The errors of the paths that could not be moved or mounted. Only overlapping volumes are blocked. */
   readonly #failures = new Map<string, unknown>();
 
-  constructor(rootDir: string, isRootTemporary: boolean) {
+  constructor(rootDir: string, isRootTemporary: boolean, imageTree = IMAGE_TREE) {
     this.#rootDir = rootDir;
     this.#isRootTemporary = isRootTemporary;
+    this.#imageTree = imageTree;
   }
 
   /** Notes that a pod uses a volume that outlives it. `path` is the volume's real path, if a user chose it. */
   async use(pod: PodObject, volume: string, path: string | undefined): Promise<void> {
+    const isWritable = () => canWriteTo(pod.spec, volume);
     // The control plane's folders are the node's own state, wherever its manifests put them.
-    if (pod.metadata.annotations?.['kubelab.dev/member'] !== undefined) return;
-    if (path !== undefined && !(await this.#inTurn(() => this.#record(path, canWriteTo(pod.spec, volume)))))
-      return;
+    const isControlPlane = pod.metadata.annotations?.['kubelab.dev/member'] !== undefined;
+    if (isControlPlane) {
+      if (path === undefined || hostPathKind(path) === 'node' || !isWritable()) return;
+    } else if (path !== undefined && !(await this.#inTurn(() => this.#record(path, isWritable())))) return;
 
-    const user: VolumeUser = { uid: pod.metadata.uid, path };
+    const user: VolumeUser = { uid: pod.metadata.uid, path, ...(isControlPlane && { isControlPlane }) };
     const folder = join(this.#rootDir, 'pods', user.uid, VOLUME_USERS);
     const text = `${JSON.stringify(user)}\n`;
     // A restarted kubelet prepares the volumes of running pods again, which must work on a full disk.
@@ -104,19 +115,38 @@ export class HostData {
     const kind = hostPathKind(path);
     if (kind === 'node') return false;
     this.#requireKept(path);
-    if (pathExists(this.#fileOf(path))) return true;
+    const known = await readRecord(this.#fileOf(path));
+    if (known !== undefined && !(known.isReadOnly && isWritable)) return true;
 
-    const before = await entriesOf(path);
-    if (before === undefined) return false;
-    if (kind === 'system' && !(isWritable && (before.length === 0 || (await isAddedFolder(path)))))
-      return false;
-    // A reader must get the folder that a later writer will get, so its path is moved now.
-    if (!isWritable && !(this.#isRootTemporary && isOnRoot(await mountTable(), path))) return true;
+    const entries = await entriesOf(path);
+    if (entries === undefined) return false;
+    const hasSystemFiles = known === undefined && kind === 'system' && (await this.#hasSystemFiles(path));
+    const canSplit = async () => pathExists(this.#imageTree) && (await stat(path)).isDirectory();
+    // A pod that only reads such a folder wants the system's files, as with `/etc/ssl/certs`.
+    if (hasSystemFiles && !(isWritable && (await canSplit()))) return false;
 
-    await this.#write({ path, before });
-    await this.#tryKeep({ path, before });
+    const record: HostPathRecord = {
+      path,
+      ...(isWritable ? { before: recordedEntries(entries) } : { before: ['.'], isReadOnly: true }),
+      ...(known?.isKept && { isKept: true }),
+      ...(hasSystemFiles && { hasSystemFiles }),
+    };
+    await this.#write(record);
+    await this.#tryKeep(record);
     this.#requireKept(path);
     return true;
+  }
+
+  /** On a machine that does not list the files of its image, any file may be the operating system's. */
+  async #hasSystemFiles(path: string): Promise<boolean> {
+    if (ADDED_SYSTEM_FILES.some((own) => isAtOrBelow(own, path) || isAtOrBelow(path, own))) return true;
+
+    const listed = pathExists(this.#imageTree) ? this.#imageTree + path : path;
+    const info = await lstat(listed).catch(expecting('ENOENT', 'ENOTDIR'));
+    if (info?.isDirectory() !== true) return info !== undefined;
+    for await (const entry of await opendir(listed, { recursive: true }))
+      if (!entry.isDirectory()) return true;
+    return false;
   }
 
   #requireKept(path: string): void {
@@ -130,6 +160,8 @@ export class HostData {
 
   async #keep(record: HostPathRecord): Promise<void> {
     const { path, isKept = false } = record;
+    // A copy would hide the system files of the node's next image.
+    if (record.hasSystemFiles) return;
     const copy = join(this.#rootDir, KEPT_FILES, path);
     if (isKept ? !pathExists(copy) : !this.#isRootTemporary || !pathExists(path)) return;
     const table = await mountTable();
@@ -191,26 +223,6 @@ async function entriesOf(path: string): Promise<string[] | undefined> {
   return info.size === 0 ? [] : ['.'];
 }
 
-/**
- * Reports whether all files of a folder were created on this node, instead of coming from its image or its host.
- * Those are in the lower layer of an overlay, and existed before its upper layer.
- */
-async function isAddedFolder(path: string): Promise<boolean> {
-  const { point, line } = innermostMount(await mountTable(), path);
-  if (!line.includes(' - overlay ') || !(await stat(path)).isDirectory()) return false;
-
-  const layerMs = (await stat(point)).birthtimeMs;
-  for await (const entry of await opendir(path, { recursive: true })) {
-    if (entry.isDirectory()) continue;
-    const file = await lstat(join(entry.parentPath, entry.name)).catch(ifMissing);
-    if (file === undefined) continue;
-    // A `netns` node copies the host's /etc at each start, and keeps only the modification times.
-    const createdMs = Math.min(file.birthtimeMs, isAtOrBelow(path, '/etc') ? file.mtimeMs : Infinity);
-    if (createdMs <= layerMs) return false;
-  }
-  return layerMs > 0;
-}
-
 /** Returns the paths below `folder` that are not below one of the others. */
 function outermost(paths: readonly string[], folder: string): string[] {
   const inside = [...new Set(paths)].filter((path) => path !== folder && isAtOrBelow(path, folder));
@@ -220,7 +232,7 @@ function outermost(paths: readonly string[], folder: string): string[] {
 /** Reports whether the innermost mount that contains the path is part of the root file system. */
 export function isOnRoot(mountInfo: string, path: string): boolean {
   const { point, line } = innermostMount(mountInfo, path);
-  return point === '/' || line.includes(NODE_OVERLAY);
+  return point === '/' || NODE_ROOT.test(line);
 }
 
 function innermostMount(mountInfo: string, path: string): { point: string; line: string } {

@@ -36,6 +36,8 @@ export interface NodeFiles {
   readonly hostMounts: readonly string[];
   /** The text of the node's `/proc/self/mountinfo`. Empty if `via` does not lead into the node's mounts. */
   readonly mountInfo: string;
+  /** The node's `IMAGE_TREE`. Absent if `locate` leads only to the files that were written on the node. */
+  readonly imageTree?: string;
   /** Returns the folder that stands for a part of the node's file system, and the rest of the path. */
   locate(path: string): { readonly root: string; readonly rest: string };
   /** Reports whether the node has files at a path on its root file system that `via` cannot reach. */
@@ -45,18 +47,18 @@ export interface NodeFiles {
 /** Writes these entries of the folder to a new archive. Options of tar may precede the entries. */
 export async function pack(place: Place, entries: readonly string[], file: string): Promise<void> {
   await using archive = await open(file, 'wx', 0o600);
-  const words = ['tar', '--numeric-owner', ...EXACT.create, '-C', place.path, '-cf', '-'];
+  const words = ['tar', '--numeric-owner', '--no-unquote', ...EXACT.create, '-C', place.path, '-cf', '-'];
   await runAt(place, [...words, ...entries], { output: archive });
 }
 
 /** Extracts these entries durably, or all if the list is empty. Creates the folder if it is missing. */
 export async function unpack(place: Place, entries: readonly string[], file: string): Promise<void> {
   await using archive = await open(file);
-  const script = 'mkdir -p "$0" && tar --numeric-owner -C "$0" -xpf - "$@" && sync -f "$0"';
+  const script = 'mkdir -p "$0" && tar --numeric-owner --no-unquote -C "$0" -xpf - "$@" && sync -f "$0"';
   await runAt(place, ['sh', '-c', script, place.path, ...EXACT.extract, ...entries], { input: archive });
 }
 
-/** Runs a command with access to the folder, by prefixing it with `place.via`, and returns its output. */
+/** Runs a command with access to the folder, and returns its output. Variable assignments may precede it. */
 export async function runAt(
   place: Place,
   words: readonly string[],

@@ -1,9 +1,16 @@
 /** Saves and resets. */
 export { objectOf, type Objects, valueOf } from '../saves/core/objects.ts';
-export { copyData, type DataCopy, FOLDER_ARCHIVE, requireCopyable } from '../saves/copy-data.ts';
+export {
+  copyData,
+  DATA_VERSION,
+  type DataVersion,
+  FOLDER_ARCHIVE,
+  isDataVersion,
+  requireCopyable,
+} from '../saves/copy-data.ts';
 export { declaredPaths, pathOfVolume } from '../saves/core/data-folders.ts';
-export { listData, type StoredData } from '../saves/lab-data.ts';
-export { DataRestore } from '../saves/restore-data.ts';
+export { listData, type StoredData, userFoldersOf } from '../saves/lab-data.ts';
+export { DataRestore, type VersionedCopy } from '../saves/restore-data.ts';
 export { goBack } from '../saves/go-back.ts';
 export { labSite } from '../saves/lab-site.ts';
 export { isTurnTaken, takeTurn } from '../lock.ts';

@@ -1,10 +1,13 @@
 /** Validates an untrusted tar before it is extracted: its entries must stay inside the target folder and within size limits. */
+import { isAscii } from 'node:buffer';
 import { statfs } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { harmless } from '@kubelab/component-base/errors';
-import { extract, type Header } from 'tar-stream';
+import { type Extract, extract, type Header } from 'tar-stream';
+import { pathOf, paxFields } from '../drivers/docker/filter-tar.ts';
 
+/** Names have one character for each byte, so that two names that are not UTF-8 do not look the same. */
 export interface TarRules {
   /** The archive's name in messages. */
   readonly file: string;
@@ -20,6 +23,8 @@ export interface TarRules {
    * anywhere.
    */
   readonly mayLinkInside?: boolean;
+  /** If true, names may be too long for tar to unpack them. For archives that are only stored. */
+  readonly mayHaveLongNames?: boolean;
   /** Returns the rules for an entry that is itself a tar archive. */
   readonly inner?: (name: string) => TarRules | undefined;
 }
@@ -27,7 +32,8 @@ export interface TarRules {
 /** Thrown if a tar archive is readable but violates the `TarRules` or a size limit. */
 export class TarRefusal extends Error {}
 
-const NAME_BYTES_MAX = 4096;
+/** Linux's limit for a path, without the null byte. */
+const NAME_BYTES_MAX = 4095;
 /** Limits the total size of symlink names, because they are kept in memory. */
 const LINK_NAMES_BYTES_MAX = 64 << 20;
 /**
@@ -45,7 +51,9 @@ export async function freeBytes(folder: string): Promise<number> {
 /** Reads the tar to its end. Throws a `TarRefusal` at the header of the first entry that breaks a rule. */
 export async function checkTar(parts: AsyncIterable<Uint8Array>, rules: TarRules): Promise<void> {
   const check = new EntryCheck(rules);
-  const entries = extract();
+  const entries = extractBytes();
+  let failure: unknown;
+  let reading: Promise<void> | undefined;
   let bytesLeft = SLACK_BYTES;
   entries.on('entry', (header, content, next) => {
     content.on('error', harmless('the pipeline reports it'));
@@ -54,9 +62,16 @@ export async function checkTar(parts: AsyncIterable<Uint8Array>, rules: TarRules
       const name = check.take(header);
       const inner = rules.inner?.(name);
       if (inner !== undefined) await checkTar(content as AsyncIterable<Uint8Array>, inner);
-      else await new Promise<void>((resolve) => content.on('end', resolve).resume());
+      else await new Promise<void>((resolve) => content.on('end', resolve).on('close', resolve).resume());
     };
-    read().then(() => next(), next);
+    reading = read().then(
+      () => next(),
+      (error: Error) => {
+        // The refusal of an inner archive also closes this one, which the pipeline may report first.
+        failure ??= error;
+        next(error);
+      },
+    );
   });
   async function* counted(): AsyncGenerator<Uint8Array> {
     for await (const part of parts) {
@@ -66,7 +81,28 @@ export async function checkTar(parts: AsyncIterable<Uint8Array>, rules: TarRules
       yield part;
     }
   }
-  await pipeline(counted, entries);
+  await pipeline(counted, entries).catch(async (error: unknown) => {
+    await reading;
+    throw failure instanceof TarRefusal ? failure : error;
+  });
+}
+
+/** tar-stream has an option for the encoding of names, but always decodes those in PAX headers as UTF-8. */
+function extractBytes(): Extract {
+  const entries = extract({ filenameEncoding: 'latin1' } as object) as Extract & PaxInternals;
+  const decode = entries._decodeLongHeader.bind(entries);
+  entries._decodeLongHeader = (body) => {
+    decode(body);
+    if (entries._header.type !== 'pax-header' || isAscii(body)) return;
+    Object.assign(entries._pax, Object.fromEntries(paxFields(body)));
+  };
+  return entries;
+}
+
+interface PaxInternals {
+  _header: { readonly type: string };
+  _pax: Record<string, string>;
+  _decodeLongHeader(body: Buffer): void;
 }
 
 /** Reports whether a path is absolute or contains `..`. */
@@ -119,14 +155,18 @@ class EntryCheck {
   }
 
   #short(path: string): string {
-    if (path.length > NAME_BYTES_MAX)
-      this.#refuse(`it contains a name longer than ${NAME_BYTES_MAX} characters`);
+    if (path.length > NAME_BYTES_MAX && this.#rules.mayHaveLongNames !== true)
+      this.#refuse(
+        `the name ${JSON.stringify(`${path.slice(0, 120)}...`)} is longer than ${NAME_BYTES_MAX} bytes`,
+      );
     return path;
   }
 
   #inside(path: string): string {
     if (leadsOut(this.#short(path))) this.#refuse(`${JSON.stringify(path)} points outside the archive`);
     const name = shortest(path);
+    // Such an entry cannot be created, so it cannot escape either.
+    if (name.length > NAME_BYTES_MAX) return name;
     for (let above = name; above !== '.'; above = posix.dirname(above))
       if (this.#links.has(above))
         this.#refuse(`${JSON.stringify(path)} points outside the archive through a link`);
@@ -140,7 +180,7 @@ class EntryCheck {
   }
 
   #refuse(why: string): never {
-    throw new TarRefusal(`${this.#rules.file} was rejected: ${why}`);
+    throw new TarRefusal(`${this.#rules.file} was rejected: ${pathOf(why)}`);
   }
 }
 

@@ -6,18 +6,18 @@
  */
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject, PersistentVolume } from '@kubelab/api';
 import { isAtOrBelow } from '@kubelab/api/node-data';
 import { UsageError } from '@kubelab/component-base';
 import { pack, type Place } from '../drivers/volume-archive.ts';
 import { archiveOf, atEach, digestsAt, type DigestsByPlace } from './claim-files.ts';
-import { declaredPaths } from './core/data-folders.ts';
+import { type DeclaredPath, declaredPaths } from './core/data-folders.ts';
 import { describeVolume, podsOfVolumes, uncopiedVolumes } from './core/volume-users.ts';
+import { withoutAttributes } from './file-script.ts';
 import { freezePods } from './freeze-pods.ts';
-import { findData, type PlaceData } from './lab-data.ts';
+import { findData, type FolderKind, type PlaceData } from './lab-data.ts';
 
-export interface SavedFolder {
+export interface SavedFolder extends FolderKind {
   readonly node: string;
   readonly path: string;
   readonly digest: string;
@@ -33,18 +33,28 @@ export interface DataCopy {
   readonly folders?: readonly SavedFolder[];
 }
 
+/** The format version of the saves and backups that this release writes. Each one has more kinds of data. */
+export const DATA_VERSION = 3;
+export type DataVersion = 1 | 2 | typeof DATA_VERSION;
+export const isDataVersion = (version: unknown): version is DataVersion =>
+  version === 1 || version === 2 || version === DATA_VERSION;
+
 export const FOLDER_ARCHIVE = /^folder_\d+\.tar$/;
 const ATTEMPTS_MAX = 3;
 
-/** Writes the archives into `target`. `objects` include the lab's pods, PersistentVolumes and workloads. */
+/**
+ * Writes the archives into `target`. `objects` include the lab's pods, PersistentVolumes and workloads.
+ * `others` are further paths to copy.
+ */
 export async function copyData(
   places: readonly Place[],
   objects: readonly KubeObject[],
   target: string,
+  others: readonly DeclaredPath[] = [],
 ): Promise<Required<DataCopy>> {
   for (let attempt = 1; ; attempt++) {
     const { changed, ...copy } = await copyOnce(
-      await findData(places, declaredPaths(objects)),
+      await findData(places, [...declaredPaths(objects), ...others]),
       objects,
       target,
     );
@@ -60,12 +70,12 @@ export async function copyData(
 }
 
 /** Throws if some data is stored on the nodes in a form that cannot be copied. `command` has the flag `--partial`. */
-export async function requireCopyable(
+export function requireCopyable(
   places: readonly Place[],
   objects: readonly KubeObject[],
   command: string,
-): Promise<void> {
-  const names = (await uncopiedIn(places, objects)).map(describeVolume);
+): void {
+  const names = uncopiedIn(places, objects).map(describeVolume);
   if (names.length > 0)
     throw new UsageError(
       `kubelab cannot copy the data of these volumes: ${names.join(', ')}`,
@@ -74,16 +84,9 @@ export async function requireCopyable(
 }
 
 /** Returns the volumes whose data these places store, but that a copy of them would lack. */
-export async function uncopiedIn(
-  places: readonly Place[],
-  objects: readonly KubeObject[],
-): Promise<PersistentVolume[]> {
-  const nodes = places.filter(({ node }) => node?.hasContainers === true);
-  const names = nodes.map(({ name }) => name);
-  if (uncopiedVolumes(objects, names, []).length === 0) return [];
-
-  const records = (await findData(nodes, [])).flatMap((data) => data.records);
-  return uncopiedVolumes(objects, names, records);
+export function uncopiedIn(places: readonly Place[], objects: readonly KubeObject[]): PersistentVolume[] {
+  const names = places.flatMap(({ name, node }) => (node?.hasContainers === true ? name : []));
+  return uncopiedVolumes(objects, names);
 }
 
 async function copyOnce(found: readonly PlaceData[], objects: readonly KubeObject[], target: string) {
@@ -94,25 +97,33 @@ async function copyOnce(found: readonly PlaceData[], objects: readonly KubeObjec
   let archiveCount = 0;
 
   const copyVolumes = async ({ place }: PlaceData) => {
-    const digests = await digestsAt(place);
+    const digests = await digestsAt(place, 'copy');
     if (Object.keys(digests).length === 0) return;
     await pack(place, Object.keys(digests), join(target, archiveOf(place.name)));
     volumes[place.name] = digests;
 
-    const after = await digestsAt(place);
-    for (const handle of Object.keys(digests))
-      if (after[handle] !== digests[handle]) changed.push(`the volume ${handle}`);
+    const after = await digestsAt(place, 'files');
+    for (const [handle, digest] of Object.entries(digests))
+      if (after[handle] !== withoutAttributes(digest)) changed.push(`the volume ${handle}`);
   };
   const copyFolders = (data: PlaceData) =>
-    atEach(folders.get(data) ?? [], async ([folder]) => {
-      const state = await folder.describe();
+    atEach(folders.get(data) ?? [], async ({ folder, kind }) => {
+      const state = await folder.describe('copy');
       if (typeof state !== 'object') return [];
       const archive = `folder_${++archiveCount}.tar`;
       await folder.pack(state, join(target, archive));
       const { digest, isFile } = state;
-      saved.push({ node: folder.node, path: folder.path, digest, archive, ...(isFile && { isFile }) });
+      saved.push({
+        node: folder.node,
+        path: folder.path,
+        digest,
+        archive,
+        ...kind,
+        ...(isFile && { isFile }),
+      });
 
-      if (!isDeepStrictEqual(await folder.describe(), state)) changed.push(folder.name);
+      const after = await folder.describe('files');
+      if (typeof after !== 'object' || after.digest !== withoutAttributes(digest)) changed.push(folder.name);
       return [];
     });
 
@@ -121,7 +132,7 @@ async function copyOnce(found: readonly PlaceData[], objects: readonly KubeObjec
   await using cleanup = new AsyncDisposableStack();
   const freezes = new Map(
     await atEach(hasData ? found : [], async (data) => {
-      const paths = (folders.get(data) ?? []).map(([{ path }]) => path);
+      const paths = (folders.get(data) ?? []).map(({ folder }) => folder.path);
       const uids = usersOf(data, objects, { paths, hasClaims: true });
       return [[data, cleanup.use(await freezePods(data.place, uids))] as const];
     }),

@@ -1,7 +1,8 @@
 /** Reads and replaces the files at one path of a node, which is a folder or a single file. */
+import { open } from 'node:fs/promises';
 import { posix } from 'node:path';
-import { pack, type Place, runAt, unpack } from '../drivers/volume-archive.ts';
-import { DIGEST_OF_FILES } from './claim-files.ts';
+import { pack, type Place, unpack } from '../drivers/volume-archive.ts';
+import { type Detail, runFileScript } from './file-script.ts';
 
 export interface FolderState {
   readonly digest: string;
@@ -12,48 +13,8 @@ export interface FolderState {
   readonly isEmpty: boolean;
 }
 
-/**
- * Sets `$path` from a root folder and the rest of the path, and `$linked` if a symbolic link is on the way. On
- * the host, such a link would lead out of the node.
- */
-const RESOLVE = `path=$0$1 && shift
-real=$(realpath -m "$0/") && linked=
-[ "$(realpath -m "$path")" = "\${real%/}\${path#"$0"}" ] || linked=yes
-`;
-
-/** Prints the path's type, its digest, and what it contains. The arguments are `find`'s test for what to skip. */
-const DESCRIBE = `${RESOLVE}[ -z "$linked" ] || { echo linked; exit; }
-if [ -d "$path" ]; then cd "$path" || exit 2; entry=.; echo folder
-elif [ -f "$path" ]; then cd "\${path%/*}/" || exit 2; entry=./\${path##*/}; echo file
-else
-  problem=$(ls -d "$path" 2>&1 >/dev/null) && exit
-  case $problem in *'No such file or directory' | *'Not a directory') exit 0 ;; esac
-  echo "$problem" >&2 && exit 2
-fi
-find "$entry" "$@" -prune -o ${DIGEST_OF_FILES}
-[ "$entry" = . ] || { [ ! -s "$entry" ] || echo file; exit 0; }
-find . -mindepth 1 "$@" -prune -o ! -type d ! -type s -printf file -quit
-find . -mindepth 1 "$@" -prune -o -type d -empty -printf folder -quit`;
-
-/**
- * Empties a file, or a folder except for what the arguments skip. The path itself stays, because it may be
- * mounted. `$1` is the type that the path must have afterwards, or `any`.
- */
-const CLEAR = `${RESOLVE}type=$1 && shift
-[ -z "$linked" ] || { echo "$path is behind a symbolic link" >&2; exit 2; }
-if [ -d "$path" ]; then
-  cd "$path" || exit 2
-  find . -mindepth 1 "$@" -prune -o ! -type d -exec rm -f {} + &&
-    find . -mindepth 1 "$@" -prune -o -type d -print0 | sort -rz | xargs -0r rmdir --ignore-fail-on-non-empty || exit 2
-  [ "$type" != file ] || rmdir "$path" || exit 2
-elif [ -f "$path" ]; then
-  if [ "$type" = folder ]; then rm "$path"; else : >"$path"; fi || exit 2
-fi
-[ "$type" != any ] || [ ! -e "$path" ] || sync -f "$path"`;
-
-const ENTRIES = `${RESOLVE}if [ -d "$path" ]; then find "$path" -mindepth 1 -maxdepth 1 -printf '%f\\0'
-elif [ -s "$path" ]; then printf .
-fi`;
+/** `linked`: a symbolic link is on the way to the path. `blocked`: one of its parents is a file. */
+export type Obstacle = 'linked' | 'blocked';
 
 export interface FolderAddress {
   readonly node: string;
@@ -62,6 +23,8 @@ export interface FolderAddress {
   readonly via: readonly string[];
   readonly root: string;
   readonly rest: string;
+  /** True if the node mounts these files from here, so that the path itself must not be recreated. */
+  readonly isMounted: boolean;
   /** Paths below `path` that are neither read nor changed. */
   readonly excluded: readonly string[];
 }
@@ -81,18 +44,26 @@ export class HostFolder {
     return `${this.node}:${this.path}`;
   }
 
+  /** Returns the same folder without those of the paths that are below it. */
+  without(paths: readonly string[]): HostFolder {
+    const below = paths.filter((each) => each.startsWith(`${this.path}/`));
+    return new HostFolder({ ...this.#address, excluded: [...this.#address.excluded, ...below] });
+  }
+
   /** Returns undefined if the path is neither a folder nor a file. */
-  async describe(): Promise<FolderState | 'linked' | undefined> {
-    const [type, line = '', contents = ''] = (await this.#run(DESCRIBE, this.#skipped)).split('\n');
-    if (type === 'linked') return type;
+  async describe(detail: Detail): Promise<FolderState | Obstacle | undefined> {
+    const printed = await this.#run('describe', [detail, ...this.#filter]);
+    const [type, digest = '', contents = ''] = printed.split('\n');
+    if (type === 'linked' || type === 'blocked') return type;
     if (type !== 'folder' && type !== 'file') return undefined;
+
     const emptiness = { hasNoFiles: !contents.includes('file'), isEmpty: contents === '' };
-    return { digest: line.slice(0, 64), ...emptiness, ...(type === 'file' && { isFile: true }) };
+    return { digest, ...emptiness, ...(type === 'file' && { isFile: true }) };
   }
 
   /** Returns the names in a folder, or `['.']` for a file that is not empty. */
   async entries(): Promise<string[]> {
-    return (await this.#run(ENTRIES, [])).split('\0').filter(Boolean);
+    return (await this.#run('entries', [])).split('\0').filter(Boolean);
   }
 
   pack({ isFile }: Pick<FolderState, 'isFile'>, archive: string): Promise<void> {
@@ -103,18 +74,22 @@ export class HostFolder {
   /** Prepares the path for `unpack`. Without `next`, it only removes the files. */
   async clear(next?: Pick<FolderState, 'isFile'>): Promise<void> {
     const type = next === undefined ? 'any' : next.isFile ? 'file' : 'folder';
-    await this.#run(CLEAR, [type, ...this.#skipped]);
+    const isParent = [...anyPath(this.#relative.flatMap(parentsOf)), '-type', 'd'];
+    await this.#run('clear_path', [type, String(this.#address.isMounted), ...this.#filter, ...isParent]);
   }
 
-  unpack({ isFile }: Pick<FolderState, 'isFile'>, archive: string): Promise<void> {
-    // A single file keeps its inode, because it may be mounted.
-    const options = isFile ? ['--overwrite', `./${posix.basename(this.path)}`] : this.#tarOptions;
-    return unpack(this.#placeFor(isFile), options, archive);
+  /** A single file keeps its inode, because it may be mounted. */
+  async unpack({ isFile }: Pick<FolderState, 'isFile'>, archive: string): Promise<void> {
+    const place = this.#placeFor(isFile);
+    if (!isFile) return await unpack(place, this.#tarOptions, archive);
+
+    await using input = await open(archive);
+    await runFileScript(place, ['unpack_file', this.#address.root, this.#address.rest], input);
   }
 
-  #run(script: string, words: readonly string[]): Promise<string> {
+  #run(name: string, words: readonly string[]): Promise<string> {
     const { root, rest } = this.#address;
-    return runAt(this.#placeFor(undefined), ['sh', '-c', script, root, rest, ...words]);
+    return runFileScript(this.#placeFor(undefined), [name, root, rest, ...words]);
   }
 
   #placeFor(isFile: true | undefined): Place {
@@ -126,12 +101,22 @@ export class HostFolder {
     return this.#address.excluded.map((path) => `.${path.slice(this.path.length)}`);
   }
 
-  get #skipped(): string[] {
-    const tests = this.#relative.flatMap((path) => ['-o', '-path', path.replaceAll(/[\\*?[]/g, '\\$&')]);
-    return ['(', '-false', ...tests, ')'];
+  get #filter(): string[] {
+    return [...anyPath(this.#relative), '-prune', '-o'];
   }
 
   get #tarOptions(): string[] {
     return ['--anchored', '--no-wildcards', ...this.#relative.map((path) => `--exclude=${path}`)];
   }
+}
+
+/** Returns the test with which `find` matches any of these paths. */
+function anyPath(paths: readonly string[]): string[] {
+  const tests = [...new Set(paths)].flatMap((path) => ['-o', '-path', path.replaceAll(/[\\*?[]/g, '\\$&')]);
+  return ['(', '-false', ...tests, ')'];
+}
+
+function parentsOf(relative: string): string[] {
+  const parent = posix.dirname(relative);
+  return parent === '.' ? [] : [parent, ...parentsOf(parent)];
 }

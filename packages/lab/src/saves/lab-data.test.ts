@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
   mkdirSync,
@@ -17,10 +18,10 @@ import { suite, test, type TestContext } from 'node:test';
 import type { KubeObject } from '@kubelab/api';
 import { type HostPathRecord, MANIFESTS } from '@kubelab/api/node-data';
 import type { NodeFiles, Place } from '../drivers/volume-archive.ts';
-import { copyData, type DataCopy, requireCopyable } from './copy-data.ts';
-import { declaredPaths } from './core/data-folders.ts';
-import { listData } from './lab-data.ts';
-import { DataRestore } from './restore-data.ts';
+import { copyData, DATA_VERSION, requireCopyable } from './copy-data.ts';
+import { type DeclaredPath, declaredPaths } from './core/data-folders.ts';
+import { listData, userFoldersOf } from './lab-data.ts';
+import { DataRestore, type VersionedCopy } from './restore-data.ts';
 
 const object = (kind: string, spec: object, name = 'one') =>
   ({ kind, metadata: { name, uid: name, namespace: 'default' }, spec }) as unknown as KubeObject;
@@ -37,6 +38,8 @@ async function fakeNode(
   const home = await mkdtemp(join(tmpdir(), 'kubelab-data-'));
   t.after(() => rm(home, { recursive: true }));
   const [root, kubelet] = [join(home, "a node's root"), join(home, 'kubelet')];
+  const imageTree = join(home, 'image');
+  mkdirSync(imageTree);
   const mountInfo = points.map((point) => `1 1 0:1 / ${point} rw - ${type} source rw`).join('\n');
   const place: Place = {
     name: 'node-1',
@@ -46,7 +49,13 @@ async function fakeNode(
       manifests: root + MANIFESTS,
       ownManifests: ['etcd.yaml'],
       hasContainers: true,
-      open: async () => ({ via: [], hostMounts: mounts, mountInfo, locate: (rest) => ({ root, rest }) }),
+      open: async () => ({
+        via: [],
+        hostMounts: mounts,
+        mountInfo,
+        imageTree,
+        locate: (rest) => ({ root, rest }),
+      }),
     },
   };
   const put = (file: string, text: string) => {
@@ -61,6 +70,14 @@ async function fakeNode(
     write(files: Record<string, string>) {
       for (const [path, text] of Object.entries(files)) put(root + path, text);
     },
+    /** Writes files that come from the node's image. */
+    install(files: Record<string, string>) {
+      this.write(files);
+      for (const path of Object.keys(files)) put(imageTree + path, '');
+    },
+    /** Writes a file in the node's data folder. */
+    store: (path: string, text: string) => put(join(home, path), text),
+    stored: (path: string) => readFileSync(join(home, path), 'utf8'),
     record(path: string, more: Partial<HostPathRecord> = {}) {
       const name = `${createHash('sha256').update(path).digest('hex')}.json`;
       put(join(kubelet, 'host-paths', name), `${JSON.stringify({ path, before: [], ...more })}\n`);
@@ -72,11 +89,15 @@ async function fakeNode(
           .map(({ parentPath, name }) => join(parentPath, name))
           .map((file) => [file.slice(root.length), readFileSync(file, 'utf8')]),
       ),
-    async save(objects: KubeObject[] = []) {
+    async save(objects: KubeObject[] = [], others: DeclaredPath[] = []) {
       const folder = await mkdtemp(join(home, 'save-'));
-      return { folder, copy: (await copyData([place], objects, folder)) as DataCopy };
+      const copy: VersionedCopy = {
+        ...(await copyData([place], objects, folder, others)),
+        version: DATA_VERSION,
+      };
+      return { folder, copy };
     },
-    async reset({ folder, copy }: { folder: string; copy: DataCopy }) {
+    async reset({ folder, copy }: { folder: string; copy: VersionedCopy }) {
       await using files = new DataRestore(copy, folder, []);
       const changes = await files.stage([place]);
       await files.swap(changes);
@@ -202,16 +223,105 @@ suite("a lab's data", { skip: process.platform !== 'linux' && 'needs Linux' }, (
     assert.deepEqual(node.files(), {});
   });
 
-  test('a save of an earlier version leaves all folders, and names them', async (t) => {
-    const node = await fakeNode(t);
-    const files = { '/data/a': 'kept', [`${MANIFESTS}/web.yaml`]: 'kept' };
-    node.write(files);
-    node.record('/data');
-    assert.deepEqual(await node.reset({ folder: node.home, copy: { volumes: {} } }), {
-      changed: [],
-      left: ['node-1:/data', `node-1:${MANIFESTS}`],
+  for (const copy of [{ version: 1 }, { version: 2, folders: [] }] as const)
+    test(`a save of format version ${copy.version} leaves the folders that it lacks, and names them`, async (t) => {
+      const node = await fakeNode(t);
+      const files = { '/data/a': 'kept', [`${MANIFESTS}/web.yaml`]: 'kept' };
+      node.write(files);
+      node.record('/data');
+      assert.deepEqual(await node.reset({ folder: node.home, copy: { ...copy, volumes: {} } }), {
+        changed: [],
+        left: ['node-1:/data', `node-1:${MANIFESTS}`],
+      });
+      assert.deepEqual(node.files(), files);
     });
-    assert.deepEqual(node.files(), files);
+
+  test("DATA-1 in a folder of the operating system, only the user's entries are restored", async (t) => {
+    const node = await fakeNode(t);
+    node.install({ '/usr/local/bin/node': 'old', '/usr/local/bin/lib/a': 'old', '/etc/passwd': 'old' });
+    node.write({ '/usr/local/bin/tool': 'saved', '/usr/local/bin/kubectl': 'old', '/etc/shop/a': 'saved' });
+    node.record('/usr/local/bin', { hasSystemFiles: true });
+    const volumes = ['/etc/shop', '/etc/passwd'].map((path) =>
+      object('PersistentVolume', { local: { path } }),
+    );
+    const save = await node.save(volumes);
+
+    const image = {
+      '/usr/local/bin/node': 'new',
+      '/usr/local/bin/lib/a': 'new',
+      '/usr/local/bin/npm': 'new',
+    };
+    const others = { '/usr/local/bin/kubectl': 'new', '/etc/passwd': 'new' };
+    node.install(image);
+    node.write({ ...others, '/usr/local/bin/tool': '', '/usr/local/bin/later': '', '/etc/shop/a': '' });
+    await node.reset(save);
+    assert.deepEqual(node.files(), {
+      ...image,
+      ...others,
+      '/usr/local/bin/tool': 'saved',
+      '/etc/shop/a': 'saved',
+    });
+    assert.deepEqual((await node.reset(save)).changed, []);
+  });
+
+  test("DATA-1 volumes in /var/log and at Docker Desktop's path are data, but logs and host mounts are not", async (t) => {
+    const mounts: string[] = [];
+    const node = await fakeNode(t, { mounts });
+    // The docker driver puts a mount at /var/log/shop/host into the node's data folder.
+    mounts.push(join(node.home, 'log/shop/host'));
+    const user = { uid: 'api', path: '/var/log/api', isControlPlane: true };
+    node.store('kubelet/pods/api/lasting-volumes/audit', `${JSON.stringify(user)}\n`);
+    for (const path of ['/var/log/shop', '/var/log/api', '/run/desktop/mnt/host/c']) node.record(path);
+    const files = ['log/shop/a', 'desktop/c/a', 'log/shop/host/a', 'log/api/a', 'log/pods/a'];
+
+    for (const file of files) node.store(file, 'saved');
+    const save = await node.save([object('Pod', { ...podSpec('/var/log/pods'), nodeName: 'node-1' })]);
+    for (const file of files) node.store(file, 'later');
+    await node.reset(save);
+    assert.deepEqual(files.map(node.stored), ['saved', 'saved', 'later', 'later', 'later']);
+  });
+
+  test("a node's usual folders count if the user added files, and restoring them deletes nothing", async (t) => {
+    const [node, next] = [await fakeNode(t), await fakeNode(t)];
+    const paths = async (of: typeof node, others = userFoldersOf('node-1')) =>
+      (await listData([of.place], others))[0]?.paths;
+    node.install({ '/root/.bashrc': 'edited', '/home/node/.profile': '' });
+    node.write({ '/root/.bash_history': '', '/root/.kube/config': '' });
+    assert.deepEqual(await paths(node), []);
+
+    node.write({ '/root/notes.yaml': 'mine', '/mnt/prepared/a': 'mine', '/mnt/pv/a': 'of a pod' });
+    node.record('/mnt/pv');
+    assert.deepEqual(await paths(node), ['/mnt/pv', '/mnt', '/root']);
+
+    next.write({ '/root/other': 'kept' });
+    await next.reset(await node.save([], userFoldersOf('node-1')));
+    const { '/root/.kube/config': _, ...expected } = node.files();
+    assert.deepEqual(next.files(), { ...expected, '/root/other': 'kept' });
+    assert.deepEqual(await paths(next, []), ['/mnt/pv']);
+  });
+
+  test('an archive of an earlier version that tar cannot unpack is rejected before anything is deleted', async (t) => {
+    const node = await fakeNode(t);
+    node.write({ '/data/a': 'saved' });
+    node.record('/data');
+    const { folder, copy } = await node.save();
+    const rename = `--transform=s,a$,${'long/'.repeat(900)}a,`;
+    execFileSync('tar', [
+      '--format=posix',
+      rename,
+      '-C',
+      `${node.root}/data`,
+      '-cf',
+      `${folder}/folder_1.tar`,
+      '.',
+    ]);
+
+    node.write({ '/data/a': 'present' });
+    await assert.rejects(
+      node.reset({ folder, copy: { ...copy, version: 2 } }),
+      /the copy of node-1:\/data was rejected: the name "\.\/long\/.* is longer than 4095 bytes/,
+    );
+    assert.deepEqual(node.files(), { '/data/a': 'present' });
   });
 
   test('a reset is rejected before it changes anything if a saved path now leads elsewhere', async (t) => {
@@ -224,6 +334,9 @@ suite("a lab's data", { skip: process.platform !== 'linux' && 'needs Linux' }, (
     rmSync(`${node.root}/data`, { recursive: true });
     symlinkSync(`${node.root}/elsewhere`, `${node.root}/data`);
     await assert.rejects(node.reset(save), /node-1:\/data\/a is now behind a symbolic link/);
+    rmSync(`${node.root}/data`);
+    node.write({ '/data': 'a file' });
+    await assert.rejects(node.reset(save), /is now below a file/);
     mounts.push('/data');
     await assert.rejects(node.reset(save), /is now a mount of the host/);
     assert.equal(readFileSync(`${node.root}/elsewhere/a/file`, 'utf8'), 'other');
@@ -240,9 +353,9 @@ suite("a lab's data", { skip: process.platform !== 'linux' && 'needs Linux' }, (
     ]);
 
     await other.reset(save);
-    assert.deepEqual(other.files(), { '/pv/a': '1', '/idle/a': '2' });
+    assert.deepEqual(other.files(), { '/pv/a': '1', '/idle/a': '2', '/read/a': '3' });
     assert.deepEqual(await listData([other.place], declaredPaths([])), [
-      { place: 'node-1', handles: [], paths: ['/idle', '/pv'] },
+      { place: 'node-1', handles: [], paths: ['/idle', '/pv', '/read'] },
     ]);
   });
 
@@ -295,9 +408,8 @@ suite("a lab's data", { skip: process.platform !== 'linux' && 'needs Linux' }, (
     await assert.rejects(copy(100), /cannot make a consistent copy.* the volume pvc-1/);
   });
 
-  test('volumes on devices, in system folders and of local CSI drivers cannot be copied', async (t) => {
+  test("volumes on devices, in the node's state and of local CSI drivers cannot be copied", async (t) => {
     const node = await fakeNode(t);
-    node.record('/etc/shop');
     const on = (name: string) => ({
       required: {
         nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }] }],
@@ -312,16 +424,18 @@ suite("a lab's data", { skip: process.platform !== 'linux' && 'needs Linux' }, (
 
     for (const spec of [
       { local: { path: '/dev/loop3' } },
-      { hostPath: { path: '/usr/share' } },
+      { hostPath: { path: '/var/log' } },
+      { hostPath: { path: '/run/shop' } },
       { csi: { driver: 'lvm.example.com' }, nodeAffinity: on('node-1') },
     ])
-      await assert.rejects(check(spec), /cannot copy the data of these volumes: one \(/);
+      assert.throws(() => check(spec), /cannot copy the data of these volumes: one \(/);
     for (const spec of [
       { hostPath: { path: '/etc/shop' } },
+      { hostPath: { path: '/var/log/webapp' } },
       { nfs: { server: 'files' } },
       { local: { path: '/dev/loop3' }, nodeAffinity: on('joined') },
       { csi: { driver: 'node.storage.kubelab.dev' }, nodeAffinity: on('node-1') },
     ])
-      await check(spec);
+      check(spec);
   });
 });

@@ -144,7 +144,8 @@ export async function resetLab(
   const discarded = later.map(({ name }) => name);
   const changesMore =
     dataCount + later.length + removedNodes(lab, save).length + edited.length + cnis.size > 0;
-  return await withUndo(site, { name: save.name, objects: saved, changesMore, discarded }, undo, async () => {
+  const target = { name: save.name, objects: saved, folders: save.folders, changesMore, discarded };
+  return await withUndo(site, target, undo, async () => {
     if (await room.freeEverything(() => files.swap(changed))) {
       restartsPods = true;
       fault = await findEtcdProblem(lab, store);

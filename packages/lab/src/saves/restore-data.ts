@@ -1,14 +1,21 @@
 /** Restores a lab's data from the archives of a save or a backup. */
+import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import type { KubeObject } from '@kubelab/api';
-import { isAtOrBelow, MANIFESTS } from '@kubelab/api/node-data';
+import { type HostPathRecord, isAtOrBelow, MANIFESTS } from '@kubelab/api/node-data';
 import type { Place } from '../drivers/volume-archive.ts';
 import { atEach, type ChangedVolumes, VolumeRestore } from './claim-files.ts';
-import { type DataCopy, type SavedFolder, usersOf } from './copy-data.ts';
-import { covers, declaredPaths, isDataPath, isOfHost } from './core/data-folders.ts';
+import { DATA_VERSION, type DataCopy, type DataVersion, type SavedFolder, usersOf } from './copy-data.ts';
+import { covers, declaredPaths, isOfControlPlane, isOfHost, mayHoldData } from './core/data-folders.ts';
 import { freezePods } from './freeze-pods.ts';
-import type { HostFolder } from './host-folder.ts';
+import type { FolderState, HostFolder, Obstacle } from './host-folder.ts';
 import { findData, type PlaceData } from './lab-data.ts';
+
+const OBSTACLES = {
+  mounted: 'is now a mount of the host',
+  linked: 'is now behind a symbolic link',
+  blocked: 'is now below a file',
+} as const satisfies Record<Obstacle | 'mounted', string>;
 
 interface ChangedFolder {
   readonly data: PlaceData;
@@ -26,15 +33,18 @@ export interface DataChanges {
   readonly left: readonly string[];
 }
 
+export type VersionedCopy = DataCopy & { readonly version: DataVersion };
+
 /** Disposing this object removes staged files that were not used. */
 export class DataRestore implements AsyncDisposable {
-  readonly #copy: DataCopy;
+  readonly #copy: VersionedCopy;
   readonly #source: string;
   readonly #objects: readonly KubeObject[];
   readonly #volumes: VolumeRestore;
+  readonly #checked = new Set<SavedFolder>();
 
   /** `source` holds the archives. `objects` include the saved pods, PersistentVolumes and workloads. */
-  constructor(copy: DataCopy, source: string, objects: readonly KubeObject[]) {
+  constructor(copy: VersionedCopy, source: string, objects: readonly KubeObject[]) {
     this.#copy = copy;
     this.#source = source;
     this.#objects = objects;
@@ -47,11 +57,7 @@ export class DataRestore implements AsyncDisposable {
     const volumes = await this.#volumes.stage(found.map(({ place }) => place));
 
     const left: string[] = [];
-    const folders = await atEach(found, async (data) => {
-      if (this.#copy.folders !== undefined) return this.#changedFolders(data, left);
-      for (const [{ name }, { hasNoFiles }] of await data.folders()) if (!hasNoFiles) left.push(name);
-      return [];
-    });
+    const folders = await atEach(found, (data) => this.#changedFolders(data, left));
 
     const users = found.flatMap((data) => this.#usersOf(data, folders));
     return { volumes, folders, users: new Set(users), left: left.toSorted() };
@@ -73,11 +79,12 @@ export class DataRestore implements AsyncDisposable {
       // Static pods are removed before their data changes, and come back after it.
       const isManifests = ({ folder }: ChangedFolder) => Number(folder.path === MANIFESTS);
       const inOrder = changed.toSorted((a, b) => isManifests(a) - isManifests(b));
-      for (const { folder, saved } of inOrder.toReversed()) await folder.clear(saved);
+      for (const { folder, saved } of inOrder.toReversed())
+        if (!saved?.isUserFolder) await folder.clear(saved);
       for (const { folder, saved } of inOrder) {
         if (saved === undefined) continue;
         await folder.unpack(saved, join(this.#source, saved.archive));
-        await data.addRecord(folder);
+        if (!saved.isUserFolder) await data.addRecord(folder, saved);
       }
       return [];
     });
@@ -88,30 +95,69 @@ export class DataRestore implements AsyncDisposable {
   }
 
   #usersOf(data: PlaceData, changed: readonly ChangedFolder[]): string[] {
-    const paths = changed.flatMap((each) => (each.data === data ? each.folder.path : []));
+    const paths = changed.flatMap((each) =>
+      each.data === data && !each.saved?.isUserFolder ? each.folder.path : [],
+    );
     return paths.length === 0 ? [] : usersOf(data, this.#objects, { paths, hasClaims: false });
   }
 
   async #changedFolders(data: PlaceData, left: string[]): Promise<ChangedFolder[]> {
     const saved = (this.#copy.folders ?? []).filter(({ node }) => node === data.place.name);
-    if (saved.length + data.records.length === 0 && !data.hasManifests) return [];
+    const present = await this.#presentVolumes(data);
+    if (saved.length + present.length === 0) return [];
     const node = await data.open();
     const savedPaths = saved.map(({ path }) => path);
 
     const differing = await atEach(saved, async (each): Promise<ChangedFolder[]> => {
-      const folder = node.folder(each.path, savedPaths);
-      const state = isOfHost(node.layout, each.path) ? 'mounted' : await folder.describe();
-      if (typeof state !== 'string')
-        return state?.digest === each.digest ? [] : [{ data, folder, saved: each }];
-      const why = state === 'mounted' ? 'is now a mount of the host' : 'is now behind a symbolic link';
-      throw new Error(`${folder.name} ${why}, so its saved files cannot be restored there`);
+      const system = each.hasSystemFiles ? await node.systemEntries(each.path) : [];
+      if (system.includes(each.path) || isOfControlPlane(node.layout, each.path)) return [];
+
+      const folder = node.folder(each.path, [...savedPaths, ...system]);
+      const state = isOfHost(node.layout, each.path) ? 'mounted' : await folder.describe('attributes');
+      if (typeof state === 'string')
+        throw new Error(`${folder.name} ${OBSTACLES[state]}, so its saved files cannot be restored there`);
+      if (state?.digest === each.digest) return [];
+
+      await this.#check(each, folder);
+      return [{ data, folder, saved: each }];
     });
 
-    const unsaved = [...data.records, ...(data.hasManifests ? [{ path: MANIFESTS, before: [] }] : [])].filter(
-      ({ path }) =>
-        isDataPath(path) &&
-        !isOfHost(node.layout, path) &&
-        !savedPaths.some((outer) => covers(node.layout, outer, path)),
+    const volumes = saved.flatMap(({ path, isUserFolder }) => (isUserFolder ? [] : path));
+    return [...differing, ...(await this.#laterFolders(data, present, volumes, left))];
+  }
+
+  async #presentVolumes(data: PlaceData): Promise<HostPathRecord[]> {
+    if (this.#copy.version === DATA_VERSION)
+      return [...data.records, ...(data.hasManifests ? [{ path: MANIFESTS, before: [] }] : [])];
+
+    // An earlier version did not save every kind of volume, so all files may be older than the save.
+    return (await data.folders()).map(({ folder: { path }, kind }) => ({ path, before: ['.'], ...kind }));
+  }
+
+  /** Folders are emptied before they are unpacked, and earlier versions wrote archives that tar rejects. */
+  async #check(saved: SavedFolder, { name }: HostFolder): Promise<void> {
+    if (this.#copy.version === DATA_VERSION || this.#checked.has(saved)) return;
+
+    const { checkTar } = await import('../images/check-tar.ts');
+    const rules = { entriesMax: Infinity, bytesMax: Infinity, isOfPods: () => true };
+    await checkTar(createReadStream(join(this.#source, saved.archive)), {
+      file: `the copy of ${name}`,
+      ...rules,
+    });
+    this.#checked.add(saved);
+  }
+
+  /** Returns the volumes to empty, because they were first used after the save. Adds the others to `left`. */
+  async #laterFolders(
+    data: PlaceData,
+    present: readonly HostPathRecord[],
+    savedPaths: readonly string[],
+    left: string[],
+  ): Promise<ChangedFolder[]> {
+    const node = await data.open();
+    const { layout } = node;
+    const unsaved = present.filter(
+      ({ path }) => mayHoldData(layout, path) && !savedPaths.some((outer) => covers(layout, outer, path)),
     );
     // A folder inside another volume may have been filled through that volume before a pod mounted it directly.
     const later = unsaved.filter(
@@ -119,22 +165,30 @@ export class DataRestore implements AsyncDisposable {
         !unsaved.some(
           (outer) =>
             outer.path !== path &&
-            covers(node.layout, outer.path, path) &&
+            covers(layout, outer.path, path) &&
             !outer.before.some((name) => isAtOrBelow(path, join(outer.path, name))),
         ),
     );
-    const toEmpty = await atEach(later, async ({ path, before }): Promise<ChangedFolder[]> => {
-      // Entries that are older than the first pod are the user's or the node's, unless they belong to other volumes.
-      const older = before.map((name) => join(path, name));
-      const volumes = [...savedPaths, ...later.map((each) => each.path)];
-      if (older.some((entry) => !volumes.some((other) => other !== path && isAtOrBelow(other, entry))))
-        left.push(`${data.place.name}:${path}`);
-      if (older.includes(path)) return [];
+    const volumes = [...savedPaths, ...later.map(({ path }) => path)];
 
-      const folder = node.folder(path, [...volumes, ...older]);
-      const state = await folder.describe();
-      return typeof state === 'object' && !state.isEmpty ? [{ data, folder }] : [];
+    return atEach(later, async ({ path, before, hasSystemFiles }): Promise<ChangedFolder[]> => {
+      const system = hasSystemFiles ? await node.systemEntries(path) : [];
+      const whole = node.folder(path, [...volumes, ...system]);
+      // Entries that are older than the first pod that could write are the user's.
+      const older = before.map((name) => join(path, name));
+      if (older.includes(path)) {
+        if (stateOf(await whole.describe('none'))?.hasNoFiles === false) left.push(whole.name);
+        return [];
+      }
+
+      const isOfOther = (entry: string) =>
+        system.includes(entry) || volumes.some((other) => other !== path && isAtOrBelow(other, entry));
+      if (!older.every(isOfOther)) left.push(whole.name);
+      const folder = whole.without(older);
+      return stateOf(await folder.describe('none'))?.isEmpty === false ? [{ data, folder }] : [];
     });
-    return [...differing, ...toEmpty];
   }
 }
+
+const stateOf = (state: FolderState | Obstacle | undefined) =>
+  typeof state === 'object' ? state : undefined;

@@ -69,8 +69,8 @@ test('rejects a save that has a newer format, is damaged, or refers to other fol
     return folder.read('one');
   };
   await assert.rejects(
-    readAs(JSON.stringify({ ...save, version: 3 })),
-    /has format version 3, which needs a newer kubelab/,
+    readAs(JSON.stringify({ ...save, version: 4 })),
+    /has format version 4, which needs a newer kubelab/,
   );
   const changes = [
     { data: '../..' },

@@ -14,7 +14,14 @@ import type { NodeSettings } from '../core/settings.ts';
 import { isSystemError } from '../files.ts';
 import { requireTurnKept } from '../lock.ts';
 import { archiveOf } from './claim-files.ts';
-import { type DataCopy, FOLDER_ARCHIVE, type SavedFolder } from './copy-data.ts';
+import {
+  DATA_VERSION,
+  type DataCopy,
+  type DataVersion,
+  FOLDER_ARCHIVE,
+  isDataVersion,
+  type SavedFolder,
+} from './copy-data.ts';
 import { isDataPath } from './core/data-folders.ts';
 import type { Objects } from './core/objects.ts';
 import type { NodeCnis } from './node-cni.ts';
@@ -28,8 +35,7 @@ export const BEFORE_RESET = 'before-reset';
 /** A save's metadata, stored in `<name>.json`. */
 export interface Save extends DataCopy {
   readonly format: 'kubelab-save';
-  /** Version 2 is only used if there are `folders`, which an earlier kubelab would not restore. */
-  readonly version: 1 | 2;
+  readonly version: DataVersion;
   readonly name: string;
   readonly madeAt: string;
   readonly revision: number;
@@ -86,7 +92,7 @@ export class SaveFolder {
   async read(name: string): Promise<Save> {
     await this.#require(name);
     const save = await this.#parse(name);
-    if (save?.format === 'kubelab-save' && save.version !== 1 && save.version !== 2)
+    if (save?.format === 'kubelab-save' && !isDataVersion(save.version))
       throw new Error(
         `the save "${name}" has format version ${String(save.version)}, which needs a newer kubelab`,
       );
@@ -166,8 +172,11 @@ export class SaveFolder {
         bytes += (await stat(join(folder, file))).size;
         checksums[file] = await checksumOf(join(folder, file));
       }
-      const version = (copy.folders ?? []).length > 0 ? 2 : 1;
-      const head = { format: 'kubelab-save', version, madeAt: new Date().toISOString() } as const;
+      const head = {
+        format: 'kubelab-save',
+        version: DATA_VERSION,
+        madeAt: new Date().toISOString(),
+      } as const;
       const save = { ...head, ...facts, objectCount: objects.size, bytes, ...copy, data, checksums };
       await writeFile(join(folder, 'save'), JSON.stringify(save), privately);
       await syncFiles([folder, ...(await readdir(folder)).map((file) => join(folder, file))]);
@@ -345,6 +354,7 @@ async function readThrough(file: string, handles: readonly string[]): Promise<vo
     entriesMax: Infinity,
     bytesMax: Infinity,
     isOfPods: (name) => name.includes('/'),
+    mayHaveLongNames: true,
     inner: (name) => void missing.delete(name),
   });
   if (missing.size > 0) throw new Error(`it does not contain ${[...missing].join(', ')}`);

@@ -4,7 +4,7 @@ import { isNodeReady } from '@kubelab/api/conditions';
 import { harmless } from '@kubelab/component-base/errors';
 import { marksPatch } from '../core/node-marks.ts';
 import { copyData, requireCopyable } from './copy-data.ts';
-import { declaredPaths, isDataPath } from './core/data-folders.ts';
+import { type DeclaredPath, declaredPaths, isDataPath } from './core/data-folders.ts';
 import {
   EVENTS,
   LEASES,
@@ -56,7 +56,7 @@ export async function saveLab(
   requireSaveName(name);
   await using _turn = await takeTurn(site.saves.path, onWait);
   const [state, places] = await Promise.all([readState(site), site.places()]);
-  if (!isPartial) await requireCopyable(places, dataObjects(state.objects), 'kubelab save');
+  if (!isPartial) requireCopyable(places, dataObjects(state.objects), 'kubelab save');
   return await writeState(site, { ...state, name }, places);
 }
 
@@ -125,18 +125,18 @@ export async function readDataObjects(access: GatewayAccess): Promise<KubeObject
   return dataObjects(await new StoreCopy(store, mayNameData).read());
 }
 
-/** The folders that `otherObjects` name are saved too. */
+/** `others` are saved too, although the objects may not name them. */
 export async function writeState(
   site: Site,
   contents: SaveContents,
   places: readonly Place[],
-  otherObjects: readonly KubeObject[] = [],
+  others: readonly DeclaredPath[] = [],
 ): Promise<Save> {
   const configurations = await site.configurations?.();
   const cnis = await site.cnis?.();
   const ofNodes = { ...(configurations && { configurations }), ...(cnis && { cnis }) };
   return site.saves.write({ ...contents, ...ofNodes }, (folder) =>
-    copyData(places, [...otherObjects, ...dataObjects(contents.objects)], folder),
+    copyData(places, dataObjects(contents.objects), folder, others),
   );
 }
 

@@ -10,10 +10,12 @@ import { errorMessage, expecting, ifMissing } from '@kubelab/component-base';
 import { syncFolder } from '@kubelab/component-base/durable-files';
 import { isSystemError } from '../files.ts';
 import { requireTurnKept } from '../lock.ts';
-import { uncopiedIn } from './copy-data.ts';
+import { type SavedFolder, uncopiedIn } from './copy-data.ts';
+import { declaredPaths } from './core/data-folders.ts';
 import { losesWork } from './core/differences.ts';
 import type { Objects } from './core/objects.ts';
 import { dataObjects, describeVolume } from './core/volume-users.ts';
+import { userFoldersOf } from './lab-data.ts';
 import { readState, writeState } from './save.ts';
 import { BEFORE_RESET, type SaveFolder } from './save-folder.ts';
 import type { Site } from './site.ts';
@@ -32,6 +34,7 @@ export interface Target {
   /** The name of the save to restore. Absent if the reset restores a past revision instead. */
   readonly name?: string;
   readonly objects: Objects;
+  readonly folders?: readonly SavedFolder[] | undefined;
   /** Whether the reset changes more than API objects, namely volume data or the list of nodes. */
   readonly changesMore: boolean;
   /** The nodes that the reset removes. */
@@ -111,11 +114,16 @@ async function saveIfDifferent(site: Site, target: Target, name: string): Promis
   // A reset does not change the volumes that cannot be copied, unless it removes their node.
   const places = await site.places();
   const discarded = places.filter((place) => target.discarded?.includes(place.name));
-  const lost = (await uncopiedIn(discarded, dataObjects(state.objects))).map(describeVolume);
+  const lost = uncopiedIn(discarded, dataObjects(state.objects)).map(describeVolume);
   if (lost.length > 0) throw new Error(`kubelab cannot copy the data of these volumes: ${lost.join(', ')}`);
 
   // The reset overwrites the target's folders, even if no current object or record names them.
-  await writeState(site, { ...state, name, isUndo: true }, places, dataObjects(target.objects));
+  const others = [
+    ...declaredPaths(dataObjects(target.objects)),
+    ...(target.folders ?? []),
+    ...discarded.flatMap((place) => userFoldersOf(place.name)),
+  ];
+  await writeState(site, { ...state, name, isUndo: true }, places, others);
   return true;
 }
 

@@ -126,7 +126,7 @@ function withPaxFields(header: Buffer, fields: ReadonlyMap<string, string>): Buf
 }
 
 /** Parses records of the form "<length> <key>=<value>\n". */
-function paxFields(body: Buffer): Map<string, string> {
+export function paxFields(body: Buffer): Map<string, string> {
   const fields = new Map<string, string>();
   for (let rest = body; rest.length > 0;) {
     const length = Number.parseInt(rest.toString('latin1', 0, 20), 10);

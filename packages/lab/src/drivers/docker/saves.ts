@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { MANIFESTS } from '@kubelab/api/node-data';
+import { IMAGE_TREE, MANIFESTS } from '@kubelab/api/node-data';
 import { possibleManifests } from '../../core/control-plane-pods.ts';
 import { failingWith, run } from '../../run.ts';
 import type { NodeFiles, Place } from '../volume-archive.ts';
@@ -74,8 +74,9 @@ async function filesOf(
   const hostMounts = hostMountsOf(JSON.parse(mounts) as Mount[], hosted);
 
   const hides = async (path: string) =>
-    (await docker('diff', container)).split('\n').some((line) => line.startsWith(`A ${path}/`));
-  return { via, hostMounts, mountInfo, locate: (rest) => ({ root: '', rest }), ...(!isRunning && { hides }) };
+    (await docker('diff', container)).split('\n').some((line) => `${line}/`.startsWith(`A ${path}/`));
+  const locate = (rest: string) => ({ root: '', rest });
+  return { via, hostMounts, mountInfo, imageTree: IMAGE_TREE, locate, ...(!isRunning && { hides }) };
 }
 
 interface Mount {

@@ -86,7 +86,7 @@ allow_program() {
 }
 
 must mkdir -m 755 base base-etc
-for path in /dev /etc /home /media /mnt /opt /proc /run /srv /sys /usr/local/bin /var/cache/apt /var/lib /var/log; do
+for path in /.image /dev /etc /home /media /mnt /opt /proc /run /srv /sys /usr/local/bin /var/cache/apt /var/lib /var/log; do
   copy_links "$path"
   add_folder "$real"
 done

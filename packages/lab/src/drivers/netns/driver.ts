@@ -2,6 +2,7 @@ import { Resolver } from 'node:dns/promises';
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { IMAGE_TREE } from '@kubelab/api/node-data';
 import { expecting, ifMissing, must } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { hasIpv6, memberCidrIpv6 } from '../../core/ip-family.ts';
@@ -157,7 +158,8 @@ export class NetnsDriver extends ProcessDriver {
 
       const mountInfo = await ownMountsOf(node.name, () => firstProcess(pid));
       const via = await this.shellCommand(lab, node, []);
-      return { via, hostMounts, mountInfo, locate: (rest: string) => ({ root: '', rest }) };
+      const locate = (rest: string) => ({ root: '', rest });
+      return { via, hostMounts, mountInfo, imageTree: IMAGE_TREE, locate };
     };
     return { hasContainers: true, cgroup: nodeCgroup(lab, node), open };
   }

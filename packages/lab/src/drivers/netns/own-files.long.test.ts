@@ -140,11 +140,22 @@ suite('the files of a netns node', { skip }, () => {
     assert.equal(onMachine(`node a '${write}'; cat given/f new/f`), 'one\ntwo\n');
   });
 
-  test("a node's file changes are stored in memory if the lab's folder does not support overlayfs", () => {
-    const seen = onMachine(`
-      mkdir l u w box && mount -t overlay -o lowerdir=l,upperdir=u,workdir=w overlay box
-      home=box node a 'echo a > old; cat old' 2>&1 | tail -n 2
-      cat old`);
-    assert.match(seen, /only lasts until it stops\na\nmachine\n$/);
-  });
+  for (const [user, options] of Object.entries(USERS)) {
+    test(`with ${user}, a node keeps its usual folders if the lab's folder does not support overlayfs`, () => {
+      const files = '/root/a /home/a /mnt/a /srv/a /data/a /opt/a /var/lib/a "$user/old" /etc/a';
+      const seen = onMachine(`options='${options}'
+        mkdir l u w box && mount -t overlay -o lowerdir=l,upperdir=u,workdir=w overlay box
+        home=box node a 'echo a | tee ${files}' 2>&1 | tail -n 2
+        home=box node a 'cat ${files} "$checkout/packages/file"' 2>/dev/null | xargs
+        cat "$user/old"`);
+      assert.match(seen, /only last until it stops\na\na a a a a a a a machine\nmachine\n$/);
+    });
+
+    test(`with ${user}, a node lists the system files that it got from the host, and cannot change the host's`, () => {
+      const seen = onMachine(`${MARKERS} options='${options}'
+        node a 'echo a | tee /etc/mine /usr/bin/mine /etc/public >/dev/null; touch /.image/usr/bin/new 2>/dev/null
+          cd /.image; ls -d etc/public etc/mine etc/ssh/marker usr/bin/env usr/bin/mine usr/bin/new 2>/dev/null' | xargs`);
+      assert.equal(seen, 'etc/public usr/bin/env\n');
+    });
+  }
 });

@@ -52,15 +52,21 @@ overlay() { # host folder (lower layer), folder for changes (upper layer), mount
   [ "$lower" != lower ] || umount lower
   return $code
 }
+list_in_image() {
+  case $1 in
+    *[!A-Za-z0-9/._-]* | */node_modules) ;;
+    /bin* | /lib* | /nix/* | /sbin* | /usr/*) echo "$1 root/.image$1 overlay lowerdir=$1:empty" >>image-mounts ;;
+  esac
+}
 bind_read_only() { mount --bind "$1" "root$1" && mount -o remount,bind,ro "root$1"; }
 
-# Some file systems, such as NFS or a container's own overlay, cannot be the upper layer of an overlay. In that case, changes are kept in
-# memory.
+# Some file systems, such as NFS or a container's own overlay, cannot be the upper layer of an overlay. In
+# that case, changes are kept in memory, except in the folders where users keep their files.
 in_memory=
 if overlay base files/root root && mkdir root/.kubelab-probe 2>/dev/null; then
   rmdir root/.kubelab-probe
 else
-  echo "warning: $data cannot hold an overlay: apart from volumes, what is written to the node's files only lasts until it stops" >&2
+  echo "warning: $data cannot hold an overlay: changes to the node's system folders, such as /etc, only last until it stops" >&2
   in_memory=yes
   export KUBELAB_KUBELET_TEMPORARY_ROOT=true
   umount root 2>/dev/null
@@ -73,19 +79,32 @@ stale=kept/etc/resolv.conf
 must overlay base-etc etc root/etc
 # Static pod manifests may be written while the node is down, so they must stay on disk.
 [ -z "$in_memory" ] || { must mkdir -p root/etc/kubernetes; must mount --bind ../etc/kubernetes root/etc/kubernetes; }
+[ -z "$in_memory" ] || for folder in data home mnt opt root srv tmp var; do
+  [ ! -L base/$folder ] || continue
+  # The folder is where the upper layer would have it. It needs the lower layer's mount points.
+  must mkdir -p root/$folder ../files/root/$folder
+  [ ! -d base/$folder ] || must cp -aT base/$folder ../files/root/$folder
+  must mount --bind ../files/root/$folder root/$folder
+done
+
+# IMAGE_TREE in node-data.ts: the lower layers, so that saves can tell the system's files from the user's. An
+# overlay without an upper layer is read-only.
+must mkdir empty
+printf '%s\n' 'base root/.image none bind' 'base-etc root/.image/etc none bind' >image-mounts
 
 while read -r type path; do
   # Skip missing paths. The mount may be hidden by another mount, or the node may have removed its mount point.
   [ -n "$path" ] && [ -e "root$path" ] && [ -e "$path" ] || continue
   if [ "$type" = own ]; then must overlay "base$path" "$(changes_of "$path")" "root$path"; continue; fi
   if [ -d "$path" ] && [ "$type" != squashfs ]; then
-    overlay "$path" "$(changes_of "$path")" "root$path" 2>/dev/null && continue
+    overlay "$path" "$(changes_of "$path")" "root$path" 2>/dev/null && { list_in_image "$path"; continue; }
   fi
   # Use a read-only bind mount for a single file, or for a file system that does not support overlays, such as vfat.
   bind_read_only "$path" || umount "root$path" 2>/dev/null
 done <<END
 $layers
 END
+must mount --all --no-canonicalize --fstab image-mounts
 
 # A new sysfs lists the node's network interfaces. The kernel may refuse one in a user namespace, where the node then shares the host's.
 if mount -t sysfs -o nosuid,nodev,noexec sysfs root/sys 2>/dev/null; then

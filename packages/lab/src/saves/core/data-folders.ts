@@ -8,7 +8,7 @@
 import { posix } from 'node:path';
 import type { CronJob, Deployment, KubeObject, PersistentVolume, Pod, PodSpec } from '@kubelab/api';
 import {
-  canWriteTo,
+  ADDED_SYSTEM_FILES,
   type HostPathRecord,
   hostPathKind,
   isAtOrBelow,
@@ -16,16 +16,20 @@ import {
   NODE_STATE,
 } from '@kubelab/api/node-data';
 
-/** A path that an object names as a volume. No pod may have mounted it since the kubelet began to keep records. */
+/** A path that may hold data without a record of the kubelet, for example because no pod has mounted it. */
 export interface DeclaredPath {
   readonly path: string;
   /** Absent if the path may be on any node. */
   readonly node?: string | undefined;
+  /** Set for a folder that is not a volume, but whose node is about to be removed. */
+  readonly isUserFolder?: true | undefined;
 }
 
 export interface NodeLayout {
   readonly records: readonly HostPathRecord[];
   readonly hostMounts: readonly string[];
+  /** The folders to which the control plane's pods write. */
+  readonly controlPlanePaths: readonly string[];
   readonly mountPoints: readonly string[];
   readonly ownManifests: readonly string[];
 }
@@ -38,14 +42,13 @@ export function pathOfVolume({ spec }: PersistentVolume): string | undefined {
   return path === undefined ? undefined : normalPath(path);
 }
 
-/** Returns the paths of PersistentVolumes, and the writable ones of pods and of workloads that have no pods. */
+/** Returns the paths of PersistentVolumes, of pods, and of workloads that have no pods. */
 export function declaredPaths(objects: readonly KubeObject[]): DeclaredPath[] {
   const ofPod = (spec: PodSpec | undefined) =>
-    (spec?.volumes ?? []).flatMap(({ name, hostPath }) =>
-      spec !== undefined && hostPath !== undefined && canWriteTo(spec, name)
-        ? [{ path: normalPath(hostPath.path), node: spec.nodeName }]
-        : [],
-    );
+    (spec?.volumes ?? [])
+      .flatMap(({ hostPath }) => (hostPath === undefined ? [] : normalPath(hostPath.path)))
+      // Most system paths, such as /etc/localtime, hold no data. The kubelet records those that do.
+      .flatMap((path) => (hostPathKind(path) === 'data' ? { path, node: spec?.nodeName } : []));
 
   return objects.flatMap((object): DeclaredPath[] => {
     if (object.kind === 'PersistentVolume')
@@ -70,12 +73,35 @@ export function isDataPath(path: string): boolean {
 
 /** Returns the outermost paths that hold data. */
 export function dataPaths(layout: NodeLayout, declared: readonly string[]): string[] {
-  const candidates = [
-    ...layout.records.map(({ path }) => path).filter(isDataPath),
-    ...declared.filter((path) => hostPathKind(path) === 'data'),
-  ];
-  const paths = [...new Set(candidates)].filter((path) => !isOfHost(layout, path)).toSorted();
+  const candidates = [...layout.records.map(({ path }) => path), ...declared];
+  const paths = [...new Set(candidates)].filter((path) => mayHoldData(layout, path)).toSorted();
   return paths.filter((path) => !paths.some((outer) => outer !== path && covers(layout, outer, path)));
+}
+
+export function mayHoldData(layout: NodeLayout, path: string): boolean {
+  return isDataPath(path) && !isOfHost(layout, path) && !isOfControlPlane(layout, path);
+}
+
+export function isOfControlPlane({ controlPlanePaths }: NodeLayout, path: string): boolean {
+  return controlPlanePaths.some((folder) => isAtOrBelow(path, folder));
+}
+
+/** Reports whether the operating system may have files at the path. Without a record, that is not known. */
+export function mayHaveSystemFiles({ records }: NodeLayout, path: string): boolean {
+  const record = records.find((each) => each.path === path);
+  return record === undefined ? hostPathKind(path) === 'system' : record.hasSystemFiles === true;
+}
+
+/**
+ * Returns the entries of a folder that are or contain system files, or the path itself if it is such a file.
+ * `imageFiles` are relative to the path.
+ */
+export function systemEntries(path: string, imageFiles: readonly string[]): string[] {
+  const added = ADDED_SYSTEM_FILES.flatMap((own) =>
+    isAtOrBelow(own, path) || isAtOrBelow(path, own) ? own.slice(path.length + 1) : [],
+  );
+  const names = new Set([...imageFiles, ...added].map((file) => file.split('/', 1)[0] ?? ''));
+  return [...names].map((name) => posix.join(path, name));
 }
 
 /** Reports whether a copy of the folder `outer` includes `path`. */
@@ -83,6 +109,8 @@ export function covers(layout: NodeLayout, outer: string, path: string): boolean
   return (
     isAtOrBelow(path, outer) &&
     isKept(layout, outer) === isKept(layout, path) &&
+    // The path may be in one of the system's subfolders, which the copy leaves out.
+    (path === outer || !mayHaveSystemFiles(layout, outer)) &&
     !excludedFrom(layout, outer).some((each) => isAtOrBelow(path, each))
   );
 }
@@ -95,6 +123,7 @@ export function isOfHost({ hostMounts }: NodeLayout, path: string): boolean {
 export function excludedFrom(layout: NodeLayout, folder: string): string[] {
   const others = [
     ...NODE_STATE,
+    ...layout.controlPlanePaths,
     ...layout.hostMounts.map(normalPath),
     ...layout.ownManifests.map((name) => `${MANIFESTS}/${name}`),
     ...(isKept(layout, folder) ? otherMounts(layout) : layout.mountPoints),

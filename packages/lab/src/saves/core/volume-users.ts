@@ -7,7 +7,7 @@ import {
   type PersistentVolume,
   type Pod,
 } from '@kubelab/api';
-import { type HostPathRecord, hostPathKind, isAtOrBelow, type VolumeUser } from '@kubelab/api/node-data';
+import { hostPathKind, type VolumeUser } from '@kubelab/api/node-data';
 import { normalPath, pathOfVolume } from './data-folders.ts';
 import { NODES, objectOf, type Objects, PODS, VOLUMES } from './objects.ts';
 
@@ -60,7 +60,6 @@ export function podsOfVolumes(objects: readonly KubeObject[], node: string): Vol
 export function uncopiedVolumes(
   objects: readonly KubeObject[],
   nodeNames: readonly string[],
-  records: readonly HostPathRecord[],
 ): PersistentVolume[] {
   const nodes = (objects.filter(({ kind }) => kind === 'Node') as Node[]).filter(({ metadata }) =>
     nodeNames.includes(metadata.name),
@@ -72,9 +71,8 @@ export function uncopiedVolumes(
       return false;
     if (csi !== undefined) return required !== undefined && !csi.driver.endsWith(LAB_DRIVERS);
 
-    const path = pathOfVolume(volume) ?? '/';
-    const isRecorded = records.some((record) => isAtOrBelow(path, record.path));
-    return isAtOrBelow(path, '/dev') || (hostPathKind(path) === 'system' && !isRecorded);
+    const path = pathOfVolume(volume);
+    return path !== undefined && hostPathKind(path) === 'node';
   });
 }
 
