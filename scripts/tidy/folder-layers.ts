@@ -57,7 +57,7 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     ['command.ts', 'terminal.ts', 'demo', 'doctor', 'join', 'kubeconfig'],
     ['cluster', 'completion', 'kubectl', 'stand-in'],
     ['addons', 'forbidden', 'kind', 'status', 'trace'],
-    ['backup', 'record', 'up'],
+    ['export', 'record', 'up'],
     ['operations'],
     ['crashtest', 'learn', 'minikube'],
     ['commands'],
@@ -100,7 +100,7 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     // Operations on a lab that is open
     ['api.ts', 'full-disk', 'migrate-files.ts', 'operate.ts', 'publisher'],
     ['saves'],
-    ['running-lab.ts'],
+    ['backups', 'running-lab.ts'],
     ['in-container'],
     // Finding a lab
     ['compose'],

@@ -14,7 +14,7 @@ import {
   SNAPSHOT,
   unpackBackup,
   writeBackup,
-} from '../../packages/cli/src/backup/backup-file.ts';
+} from '../../packages/lab/src/backups/backup-file.ts';
 import type { Place } from '../../packages/lab/src/drivers/volume-archive.ts';
 import { copyData } from '../../packages/lab/src/saves/copy-data.ts';
 import { DataRestore, type VersionedCopy } from '../../packages/lab/src/saves/restore-data.ts';

@@ -8,7 +8,6 @@ export { LabFolder, labHome, labNames, type LabState } from './folder/folder.ts'
 export { withRemovalLock } from './folder/locks.ts';
 export { readMigrated } from './folder/migrate.ts';
 export { migrateFiles } from './migrate-files.ts';
-export { migratePlan } from './migrations/index.ts';
 export * from './open.ts';
 export { inTurns, isOperation, markDown, operate, type Operation, OPERATIONS, setDown } from './operate.ts';
 export type { MemberLog, RunningLab, RunningMember, ShownMember, StoreAccess, Usage } from './running-lab.ts';

@@ -2,11 +2,17 @@ import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { naming, UsageError } from '@kubelab/component-base';
 import { openLab } from '@kubelab/lab';
+import {
+  backUpData,
+  DATA,
+  removeLeftovers,
+  saveSnapshot,
+  scratchPrefix,
+  SNAPSHOT,
+  writeBackup,
+} from '@kubelab/lab/backups';
 import { requireCapability } from '@kubelab/lab/plan';
 import { DATA_VERSION, SaveFolder, takeTurn } from '@kubelab/lab/saves';
-import { DATA, removeLeftovers, scratchPrefix, SNAPSHOT, writeBackup } from '../backup/backup-file.ts';
-import { saveSnapshot } from '../backup/store-snapshot.ts';
-import { backUpData } from '../backup/volume-data.ts';
 import { holdLab } from '../cluster/hold-lab.ts';
 import { defineCommand } from '../command.ts';
 import { temporaryFolder } from '../removed-at-end.ts';

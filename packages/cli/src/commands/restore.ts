@@ -4,7 +4,26 @@ import { expecting, harmless, UsageError } from '@kubelab/component-base';
 import { syncFileSystem } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { driverOf, LabFolder, type OpenLab, openLab } from '@kubelab/lab';
-import { claimPlan, takeCreationLock, withdrawClaim } from '@kubelab/lab/folder';
+import {
+  DATA,
+  loadClaims,
+  loadStoreData,
+  readDataIndex,
+  readHeader,
+  restoreData,
+  restoreStore,
+  SNAPSHOT,
+  unpackBackup,
+  VOLUMES,
+  volumeFolders,
+} from '@kubelab/lab/backups';
+import {
+  claimPlan,
+  removeScratch,
+  scratchPrefix,
+  takeCreationLock,
+  withdrawClaim,
+} from '@kubelab/lab/folder';
 import {
   describeLab,
   gapsNotice,
@@ -16,10 +35,6 @@ import {
 } from '@kubelab/lab/plan';
 import { SaveFolder, type VersionedCopy } from '@kubelab/lab/saves';
 import { withArchiveFile } from '../archive-file.ts';
-import { DATA, readHeader, SNAPSHOT, unpackBackup, VOLUMES, volumeFolders } from '../backup/backup-file.ts';
-import { restoreStore } from '../backup/store-snapshot.ts';
-import { removeScratch, scratchPrefix } from '../backup/scratch.ts';
-import { readDataIndex, restoreData } from '../backup/volume-data.ts';
 import { COMMON, defineCommand } from '../command.ts';
 import { requireFeatures } from '../core/restrictions.ts';
 import { nameFlag } from '../core/text.ts';
@@ -134,7 +149,6 @@ async function discard(folder: LabFolder): Promise<void> {
 
 /** Copies the backup's data into the container engine's volumes. */
 async function fillVolumes(lab: OpenLab, scratch: string): Promise<void> {
-  const { loadClaims, loadStoreData } = await import('../backup/volume-files.ts');
   // Filling the volumes needs the members' image, which may have to be built first.
   await lab.driver.prepare(lab, tell);
   const dataOf = (member: string) => join(scratch, 'store', member);

@@ -5,10 +5,15 @@ import { pathExists } from '@kubelab/component-base/path-exists';
 import { someOf } from '@kubelab/inspect/plain-text';
 import { LabFolder, openCompose, openForRemoval, type OpenLab } from '@kubelab/lab';
 import { probeDocker, removeImages, removeObjects } from '@kubelab/lab/docker';
-import { otherClaims, takeWorkLock, withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
+import {
+  otherClaims,
+  takeWorkLock,
+  withdrawClaim,
+  withRemovalLock,
+  removeScratch,
+} from '@kubelab/lab/folder';
 import { requireManagedMembers } from '@kubelab/lab/plan';
 import { stopProxy, stopPublisher } from '@kubelab/lab/processes';
-import { removeScratch } from '../backup/scratch.ts';
 import { endFinisher } from '../cluster/finisher.ts';
 import { nameFlag } from '../core/text.ts';
 import { removeFromKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';

@@ -1,19 +1,16 @@
 /** The Docker engine, and the containers, network and image of a lab that runs on it. */
 export {
   containerName,
-  dataVolumeName,
   networkName,
-  sharedVolumeName,
-  volumeMount,
 } from '../drivers/docker/containers.ts';
 export { engineGaps, threadedObstacle } from '../drivers/engine-gaps.ts';
 export { DockerDriver } from '../drivers/docker/driver.ts';
 export { docker, NO_SUCH_OBJECT, tryDocker } from '../drivers/docker/engine.ts';
-export { ensureImage, removeImages } from '../drivers/docker/image.ts';
+export { removeImages } from '../drivers/docker/image.ts';
 export { kindNetworkObstacle } from '../drivers/docker/kind-network.ts';
 export { useEngineOf } from '../drivers/docker/lab-engine.ts';
 export { networkMtu, wayOutMtu } from '../drivers/docker/network.ts';
-export { imageInUse, labLabels, removeObjects, runHelper } from '../drivers/docker/objects.ts';
+export { removeObjects } from '../drivers/docker/objects.ts';
 export {
   discoverEngine,
   engineKind,

@@ -15,7 +15,6 @@ export {
   withMachineSettings,
   writeDaemonConfig,
 } from '../folder/engine-config.ts';
-export { EXACT } from '../drivers/volume-archive.ts';
 export { flushLab } from '../drivers/flush.ts';
 export { awaitWork, takeCreationLock, takeWorkLock, withRemovalLock, type Work } from '../folder/locks.ts';
 export { readProxyFiles, recordedMarks, recordMarks, writeNodeFiles } from '../folder/node-files.ts';
@@ -30,3 +29,4 @@ export {
   renewedKubeconfig,
 } from '../folder/pki.ts';
 export { gatewayAccess, storeAccess } from '../folder/store-access.ts';
+export { removeScratch, scratchPrefix } from '../folder/restore-scratch.ts';

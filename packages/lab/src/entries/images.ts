@@ -9,7 +9,7 @@ export {
   isWithheld,
   sizeOfBlobs,
 } from '../images/cache.ts';
-export { checkTar, freeBytes, TarRefusal, type TarRules } from '../images/check-tar.ts';
+export { freeBytes } from '../images/check-tar.ts';
 export { getFromEngine } from '../drivers/docker/engine-api.ts';
 export { imageConfig } from '../images/empty-image.ts';
 export { entriesOf, type ManifestEntry, plainArchive } from '../images/plain-archive.ts';

@@ -109,7 +109,7 @@ export {
   requestOf,
 } from '../core/planning.ts';
 export { desiredState, planRestarts, type StartedWith } from '../core/restarts.ts';
-export { hasProxy, isLoopbackUrl, PROXY_VARIABLES, proxiesOf, withoutCredentials } from '../core/proxies.ts';
+export { hasProxy, isLoopbackUrl, PROXY_VARIABLES, proxiesOf } from '../core/proxies.ts';
 export * from '../core/publishing.ts';
 export type * from '../core/settings.ts';
 export { SUPERVISOR } from '../core/shared-processes.ts';

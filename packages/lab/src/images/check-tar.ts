@@ -5,7 +5,7 @@ import { posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { harmless } from '@kubelab/component-base/errors';
 import { type Extract, extract, type Header } from 'tar-stream';
-import { pathOf, paxFields } from '../drivers/docker/filter-tar.ts';
+import { pathOf, paxFields } from './filter-tar.ts';
 
 /** Names have one character for each byte, so that two names that are not UTF-8 do not look the same. */
 export interface TarRules {

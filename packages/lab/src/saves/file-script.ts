@@ -14,12 +14,9 @@ const FILES_DIGEST_LENGTH = 64;
 
 export const withoutAttributes = (digest: string) => digest.slice(0, FILES_DIGEST_LENGTH);
 
-/** The script's text is the same for every lab, so it is read once. */
-let script: string | undefined;
-
 export function runFileScript(place: Place, words: readonly string[], input?: FileHandle): Promise<string> {
   // The script is passed as text, because a node need not have the same version of it.
-  script ??= readFileSync(new URL('files.sh', import.meta.url), 'utf8');
+  const script = readFileSync(new URL('files.sh', import.meta.url), 'utf8');
   const command = [`XATTRS=${EXACT.extract.join(' ')}`, 'sh', '-c', script, 'files.sh', ...words];
   return runAt(place, command, input && { input });
 }

@@ -9,7 +9,7 @@ import { run } from '../../run.ts';
 import { EXACT } from '../volume-archive.ts';
 import { WITHOUT_SELINUX_LABEL } from './containers.ts';
 import { docker } from './engine.ts';
-import { filterTar, type Selector, type TarEntry, type TarFile } from './filter-tar.ts';
+import { filterTar, type Selector, type TarEntry, type TarFile } from '../../images/filter-tar.ts';
 import { KEPT_FOLDERS } from './kept-folders.ts';
 
 /** The suffix of the name of the container that `openVolumes` runs. */

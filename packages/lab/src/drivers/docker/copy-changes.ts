@@ -14,7 +14,7 @@ import {
   rootOf,
 } from './container-files.ts';
 import { NO_SUCH_OBJECT } from './engine.ts';
-import { pathOf, type TarEntry, type TarFile } from './filter-tar.ts';
+import { pathOf, type TarEntry, type TarFile } from '../../images/filter-tar.ts';
 import { recoverHiddenFiles } from './hidden-files.ts';
 import { LABELS, runHelper } from './objects.ts';
 

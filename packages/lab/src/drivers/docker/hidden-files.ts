@@ -18,7 +18,7 @@ import {
   shortList,
   type Volumes,
 } from './container-files.ts';
-import type { TarEntry, TarFile } from './filter-tar.ts';
+import type { TarEntry, TarFile } from '../../images/filter-tar.ts';
 
 /** The folder at the top of a volume that takes the files which cannot go back to their own paths. */
 const RECOVERED = 'kubelab-recovered';

@@ -1,19 +1,14 @@
 /** Unpacks a backup's archives into Docker volumes. It uses containers, because the volumes may be inside a virtual machine. */
 import { join } from 'node:path';
 import { pathExists } from '@kubelab/component-base/path-exists';
-import type { DriverLab } from '@kubelab/lab';
-import {
-  dataVolumeName,
-  ensureImage,
-  imageInUse,
-  labLabels,
-  runHelper,
-  sharedVolumeName,
-  volumeMount,
-} from '@kubelab/lab/docker';
-import { describeLab, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
-import { run } from '@kubelab/lab/processes';
-import { type Place, unpack } from '@kubelab/lab/saves';
+import { describeLab } from '../core/description.ts';
+import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
+import { dataVolumeName, sharedVolumeName, volumeMount } from '../drivers/docker/containers.ts';
+import { ensureImage } from '../drivers/docker/image.ts';
+import { imageInUse, labLabels, runHelper } from '../drivers/docker/objects.ts';
+import type { DriverLab } from '../drivers/driver.ts';
+import { type Place, unpack } from '../drivers/volume-archive.ts';
+import { run } from '../run.ts';
 
 /** Lists the Docker volumes that hold claim data, with their archives in a backup of version 1. */
 function claimData(plan: LabPlan) {

@@ -4,11 +4,11 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { errorMessage, hasCode, naming } from '@kubelab/component-base';
-import type { DriverLab } from '@kubelab/lab';
-import { gatewayAccess } from '@kubelab/lab/folder';
-import { inside, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
-import { StoreGateway } from '@kubelab/lab/saves';
-import { kubelabCommand } from '@kubelab/lab/self';
+import { inside, type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
+import type { DriverLab } from '../drivers/driver.ts';
+import { gatewayAccess } from '../folder/store-access.ts';
+import { StoreGateway } from '../saves/store-gateway.ts';
+import { kubelabCommand } from '../self.ts';
 
 const SILENCE_MS = 30_000;
 /**

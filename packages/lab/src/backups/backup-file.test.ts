@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { LabPlan } from '@kubelab/lab/plan';
 import { pack } from 'tar-stream';
+import type { LabPlan } from '../core/plan.ts';
 import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, writeBackup } from './backup-file.ts';
 
 const PLAN = {

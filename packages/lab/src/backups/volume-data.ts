@@ -2,19 +2,14 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { attempt, ifMissing } from '@kubelab/component-base';
-import type { OpenLab } from '@kubelab/lab';
-import { gatewayAccess } from '@kubelab/lab/folder';
-import { describeLab } from '@kubelab/lab/plan';
-import {
-  copyData,
-  type DataVersion,
-  DataRestore,
-  isDataCopy,
-  labSite,
-  readDataObjects,
-  requireCopyable,
-  type VersionedCopy,
-} from '@kubelab/lab/saves';
+import { describeLab } from '../core/description.ts';
+import type { OpenLab } from '../drivers/driver.ts';
+import { gatewayAccess } from '../folder/store-access.ts';
+import { copyData, type DataVersion, requireCopyable } from '../saves/copy-data.ts';
+import { labSite } from '../saves/lab-site.ts';
+import { DataRestore, type VersionedCopy } from '../saves/restore-data.ts';
+import { isDataCopy } from '../saves/save-folder.ts';
+import { readDataObjects } from '../saves/save.ts';
 
 const INDEX = 'index.json';
 

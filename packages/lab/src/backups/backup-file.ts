@@ -9,22 +9,16 @@ import { createGunzip, createGzip } from 'node:zlib';
 import { attempt, errorMessage, harmless, naming } from '@kubelab/component-base';
 import { renameDurably } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
-import { migratePlan } from '@kubelab/lab';
 import { removeTree } from '@kubelab/component-base/remove-tree';
-import { EXACT } from '@kubelab/lab/folder';
-import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images';
-import {
-  CONTROL_PLANE_MAX,
-  DRIVER_NAMES,
-  HOLLOW_NODES_MAX,
-  isNodeName,
-  type LabPlan,
-  MEMBER_KINDS,
-  membersOf,
-  withoutCredentials,
-} from '@kubelab/lab/plan';
-import { type DataVersion, FOLDER_ARCHIVE, isDataVersion } from '@kubelab/lab/saves';
 import { extract } from 'tar-stream';
+import { isNodeName } from '../core/node-names.ts';
+import { type LabPlan, MEMBER_KINDS, membersOf } from '../core/plan.ts';
+import { withoutCredentials } from '../core/proxies.ts';
+import { CONTROL_PLANE_MAX, DRIVER_NAMES, HOLLOW_NODES_MAX } from '../core/up-settings.ts';
+import { EXACT } from '../drivers/volume-archive.ts';
+import { checkTar, freeBytes, TarRefusal, type TarRules } from '../images/check-tar.ts';
+import { migratePlan } from '../migrations/index.ts';
+import { type DataVersion, FOLDER_ARCHIVE, isDataVersion } from '../saves/copy-data.ts';
 
 /**
  * A backup is a gzipped tar file, so the gzip checksum detects corruption. It contains this header, the etcd snapshot, the volume

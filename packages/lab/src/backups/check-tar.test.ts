@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after, before, suite, test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { readArchive } from '@kubelab/lab/images';
 import { type Header, pack } from 'tar-stream';
+import { readArchive } from '../images/archive.ts';
 import { type BackupHeader, unpackBackup, writeBackup } from './backup-file.ts';
 
 type Entry = Partial<Header> & { readonly name: string; readonly content?: Buffer | string };

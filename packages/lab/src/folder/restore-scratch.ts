@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { ifMissing } from '@kubelab/component-base';
 import { syncFolder } from '@kubelab/component-base/durable-files';
 import { removeTree } from '@kubelab/component-base/remove-tree';
-import type { LabFolder } from '@kubelab/lab';
+import type { LabFolder } from './folder.ts';
 
 export const scratchPrefix = ({ path, name }: LabFolder) => join(dirname(path), `.restore-${name}.`);
 
