@@ -2,6 +2,7 @@ import { mkdtempSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { removeLabsIfKilled } from './if-killed.ts';
 import { execute, must, type Outcome, ROOT, type RunOptions } from './lab.ts';
 import { searchLabLogs } from './logged-errors.ts';
 
@@ -13,6 +14,7 @@ export class KindCaller {
   readonly #env: Readonly<Record<string, string>>;
 
   constructor(driver: string) {
+    removeLabsIfKilled(join(this.home, 'labs'), this.home);
     this.#env = {
       KUBELAB_HOME: join(this.home, 'labs'),
       KUBECONFIG: join(this.home, 'config'),
