@@ -136,7 +136,7 @@ test('with several issuers, new tokens name the first one, and tokens of the oth
   assert.deepEqual(await Promise.all([...issuers, 'https://elsewhere'].map(codeOf)), [201, 201, 401]);
 });
 
-const notAfterMs = Date.now() + 60_000;
+const notAfterMs = Date.now() + 86_400_000;
 const CERTIFICATES: [string, object, number][] = [
   ['an anonymous request without a certificate', {}, 403],
   ['a valid certificate', { peer: { commonName: 'bob', organizations: [], notAfterMs } }, 201],

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { statSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -48,6 +49,16 @@ async function setUp(t: TestContext, folder?: string) {
     sent: 0,
   };
 
+  /** The cache only retries after it has stored something, so the connection must not break before that. */
+  async function breakOnceStored(response: ServerResponse, bytes: number): Promise<void> {
+    const hasSize = (file: string) =>
+      statSync(join(cacheDir, file), { throwIfNoEntry: false })?.size === bytes;
+    const isStored = async () =>
+      response.destroyed || (await readdir(cacheDir, { recursive: true })).some(hasSize);
+    await eventually(`${bytes} bytes are stored`, isStored, 60_000);
+    response.destroy();
+  }
+
   const storage = await listen(t, ({ url = '', headers }, response) => {
     assert.equal(headers.authorization, undefined); // IMG-4
     const start = Number(/\d+/.exec(headers.range ?? '')?.[0] ?? 0);
@@ -56,7 +67,8 @@ async function setUp(t: TestContext, folder?: string) {
     registry.sent += part.length;
     response.writeHead(start > 0 ? 206 : 200, { 'content-length': rest.length }).flushHeaders();
     if (part.length === rest.length) response.end(part);
-    else if (!registry.stalls) response.write(part, () => setTimeout(() => response.destroy(), 50));
+    else if (!registry.stalls)
+      response.write(part, () => void breakOnceStored(response, start + part.length));
   });
   const endpoint: string = await listen(t, ({ url = '', headers, method }, response) => {
     const file = files.get(url.replace(/.*\//, ''));

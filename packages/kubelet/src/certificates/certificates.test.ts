@@ -16,8 +16,10 @@ import { renewalMs, rotate } from './rotation.ts';
 suite('kubelet certificates', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelet-certificates-'));
   const stopper = new AbortController();
+  let rotation: Promise<void> | undefined;
   after(async () => {
     stopper.abort(new Error('over'));
+    await rotation;
     await rm(folder, { recursive: true, force: true });
   });
 
@@ -42,7 +44,7 @@ suite('kubelet certificates', async () => {
       metrics,
       request,
     } as const;
-    void rotate({ ...options, onRenewed: (one) => issued.push(one) }, undefined, stopper.signal);
+    rotation = rotate({ ...options, onRenewed: (one) => issued.push(one) }, undefined, stopper.signal);
     // Act as the signer, and issue certificates that expire almost immediately, so that the kubelet has to request the next one.
     await eventually('two certificates', async () => {
       for (const one of (await client.list(CertificateSigningRequest)).items) {
