@@ -6,7 +6,7 @@ import { guardGlobals } from './world/guard.ts';
 import { Timeline } from './world/timeline.ts';
 
 /** Set `SIM_SEEDS=20000` to run for a whole night. */
-const SEEDS = Number(process.env['SIM_SEEDS'] ?? 4);
+const SEEDS = Number(process.env['SIM_SEEDS'] ?? 2);
 const FIRST_SEED = Number(process.env['SIM_FIRST_SEED'] ?? 1);
 const EVENTS = Number(process.env['SIM_EVENTS'] ?? 6000);
 
@@ -28,8 +28,8 @@ describe('the store under simulated faults', () => {
 
   test(`all invariants hold for ${SEEDS} seeds, and the cluster recovers`, () => runSeeds(FIRST_SEED, SEEDS));
 
-  longTest('all invariants hold for 26 more seeds, and the cluster recovers', () =>
-    runSeeds(FIRST_SEED + SEEDS, 26),
+  longTest('all invariants hold for 28 more seeds, and the cluster recovers', () =>
+    runSeeds(FIRST_SEED + SEEDS, 28),
   );
 
   async function runSeeds(first: number, count: number): Promise<void> {

@@ -58,7 +58,7 @@ test('serves an object in every enabled version, and stores it in one', async (t
   );
 });
 
-test('OpenAPI describes all served versions, including alpha and beta ones', async (t) => {
+longTest('OpenAPI describes all served versions, including alpha and beta ones', async (t) => {
   const api = await Harness.start({ flags: { 'runtime-config': ['api/all=true'] } });
   t.after(() => api.stop());
   const { paths } = (await api.ask('GET /openapi/v3')).json as {
