@@ -7,10 +7,11 @@ import { describe, type TestContext, test } from 'node:test';
 import { type ProcessOptions, runProcess } from './run-process.ts';
 import { Summary } from './summary.ts';
 
-// Unset this variable, because it makes Node refuse to run test files from within a test.
-delete process.env['NODE_TEST_CONTEXT'];
-
 async function runFile(t: TestContext, source: string | string[], options: Partial<ProcessOptions> = {}) {
+  // This variable makes Node refuse to run test files from within a test. Node also needs it to report this
+  // file's own results, so it cannot be unset before the first test.
+  delete process.env['NODE_TEST_CONTEXT'];
+
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-runner-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const files = [source].flat().map((code, index) => {
