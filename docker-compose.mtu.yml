@@ -1,6 +1,7 @@
 # The same lab with smaller packets, for a VPN (KUBELAB_MTU, 1280 unless set):
 # docker compose -f docker-compose.yml -f docker-compose.mtu.yml up
 # Written by scripts/generate-compose.ts.
+
 networks:
   default:
     driver_opts:

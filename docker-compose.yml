@@ -7,10 +7,118 @@
 # If Docker rejects a capability such as CAP_SYSLOG: KUBELAB_CAP_SYSLOG=CHOWN docker compose up (docs/reference/nodes.md).
 # After editing the source: docker compose up --build. After an update: docs/upgrading.md.
 # Behind a proxy, or without a registry: docs/image.md.
+#
+# The "x-" blocks contain shared settings. "&name" names a block, and "<<: *name" copies it into a service.
+
+# All services run from one image, which "init" builds.
+x-image: &image
+  image: kubelab:0.9.0-aa769e92
+  pull_policy: never
+  security_opt:
+    - label=disable
+  labels:
+    kubelab.version: 0.9.0
+
+# A service that keeps running. It starts after "init".
+x-daemon: &daemon
+  <<: *image
+  restart: unless-stopped
+  logging:
+    driver: json-file
+    options:
+      max-size: 20m
+      max-file: "2"
+  depends_on:
+    init:
+      condition: service_completed_successfully
+
+# A component of the cluster.
+x-component: &component
+  <<: *daemon
+  stop_grace_period: 20s
+  cpu_shares: 4096
+
+# A component that only looks up the names of other components.
+x-internal-component: &internal-component
+  <<: *component
+  dns_opt:
+    - ndots:0
+
+# A node runs containers itself, so it needs more privileges.
+x-node: &node
+  <<: *component
+  security_opt:
+    - label=disable
+    - seccomp=unconfined
+    - apparmor=unconfined
+  entrypoint:
+    - sh
+    - /kubelab/packages/node/src/reap.sh
+    - sh
+    - /kubelab/images/member.sh
+  environment:
+    HTTP_PROXY: null
+    http_proxy: null
+    HTTPS_PROXY: null
+    https_proxy: null
+    NO_PROXY: null
+    no_proxy: null
+  cap_add:
+    - SYS_ADMIN
+    - NET_ADMIN
+    - SYS_PTRACE
+    - ${KUBELAB_CAP_DAC_READ_SEARCH:-DAC_READ_SEARCH}
+    - ${KUBELAB_CAP_IPC_LOCK:-IPC_LOCK}
+    - ${KUBELAB_CAP_IPC_OWNER:-IPC_OWNER}
+    - ${KUBELAB_CAP_LEASE:-LEASE}
+    - ${KUBELAB_CAP_LINUX_IMMUTABLE:-LINUX_IMMUTABLE}
+    - ${KUBELAB_CAP_NET_BROADCAST:-NET_BROADCAST}
+    - ${KUBELAB_CAP_SYSLOG:-SYSLOG}
+    - ${KUBELAB_CAP_SYS_NICE:-SYS_NICE}
+  device_cgroup_rules:
+    - a *:* rwm
+  cpu_period: 100000
+  cpu_quota: 400000
+  mem_limit: 4294967296
+  tmpfs:
+    - /run:mode=755,exec
+
+# A command for "docker compose run".
+x-tool: &tool
+  <<: *image
+  profiles:
+    - tools
+  init: true
+  working_dir: /project
+
+# A command that uses the host's network and Docker, as ./kubelab does.
+x-lab-tool: &lab-tool
+  <<: *tool
+  environment:
+    KUBELAB_COMPOSE_FOLDER: /project
+    TINI_KILL_PROCESS_GROUP: "1"
+    HTTP_PROXY: null
+    http_proxy: null
+    HTTPS_PROXY: null
+    https_proxy: null
+    NO_PROXY: null
+    no_proxy: null
+    KUBELAB_HELM_MIRROR: null
+    KUBELAB_DEBUG: null
+    NO_COLOR: null
+  volumes:
+    - .:/project
+    - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
+  network_mode: host
+
 services:
+  # Creates the certificates and kubeconfigs in ./lab, and then exits.
   init:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
+    <<: *image
+    command:
+      - compose-init
+      - --project=/project
+      - --api-port=${KUBELAB_PORT:-6443}
     build:
       context: .
       dockerfile: images/Dockerfile
@@ -24,42 +132,16 @@ services:
         no_proxy: null
         NPM_CONFIG_REGISTRY: null
         npm_config_registry: null
-    security_opt:
-      - label=disable
     environment:
       KUBELAB_ANY_ENGINE: null
-    command:
-      - compose-init
-      - --project=/project
-      - --api-port=${KUBELAB_PORT:-6443}
     volumes:
       - ./lab:/lab
       - .:/project
       - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
-    labels:
-      kubelab.version: 0.9.0
+
+  # etcd stores the cluster's objects. etcd-lite is kubelab's implementation of it.
   etcd-1:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-1-1
-    hostname: etcd-1
-    dns_opt:
-      - ndots:0
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
-    ports:
-      - 127.0.0.1:12379:2379
+    <<: *internal-component
     command:
       - etcd-lite
       - --name=etcd-1
@@ -81,33 +163,16 @@ services:
       - --peer-key-file=/etc/kubelab/pki/peer.key
       - --peer-trusted-ca-file=/etc/kubelab/pki/ca.crt
       - --peer-client-cert-auth=true
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-1-1
+    hostname: etcd-1
+    ports:
+      - 127.0.0.1:12379:2379
     volumes:
       - ./lab/members/etcd-1:/etc/kubelab:ro
       - etcd-1:/var/lib/kubelab
-    labels:
-      kubelab.version: 0.9.0
+
   etcd-2:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-2-1
-    hostname: etcd-2
-    dns_opt:
-      - ndots:0
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
-    ports:
-      - 127.0.0.1:12380:2379
+    <<: *internal-component
     command:
       - etcd-lite
       - --name=etcd-2
@@ -129,33 +194,16 @@ services:
       - --peer-key-file=/etc/kubelab/pki/peer.key
       - --peer-trusted-ca-file=/etc/kubelab/pki/ca.crt
       - --peer-client-cert-auth=true
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-2-1
+    hostname: etcd-2
+    ports:
+      - 127.0.0.1:12380:2379
     volumes:
       - ./lab/members/etcd-2:/etc/kubelab:ro
       - etcd-2:/var/lib/kubelab
-    labels:
-      kubelab.version: 0.9.0
+
   etcd-3:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-3-1
-    hostname: etcd-3
-    dns_opt:
-      - ndots:0
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
-    ports:
-      - 127.0.0.1:12381:2379
+    <<: *internal-component
     command:
       - etcd-lite
       - --name=etcd-3
@@ -177,26 +225,47 @@ services:
       - --peer-key-file=/etc/kubelab/pki/peer.key
       - --peer-trusted-ca-file=/etc/kubelab/pki/ca.crt
       - --peer-client-cert-auth=true
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-etcd-3-1
+    hostname: etcd-3
+    ports:
+      - 127.0.0.1:12381:2379
     volumes:
       - ./lab/members/etcd-3:/etc/kubelab:ro
       - etcd-3:/var/lib/kubelab
-    labels:
-      kubelab.version: 0.9.0
+
+  # The API servers are the only components that connect to etcd.
   apiserver-1:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
+    <<: *component
+    command: &apiserver-command
+      - apiserver
+      - --bind-address=0.0.0.0
+      - --secure-port=6443
+      - --grpc-port=6444
+      - --etcd-servers=https://etcd-1:2379,https://etcd-2:2379,https://etcd-3:2379
+      - --etcd-cafile=/etc/kubelab/pki/etcd-ca.crt
+      - --etcd-certfile=/etc/kubelab/pki/apiserver-etcd-client.crt
+      - --etcd-keyfile=/etc/kubelab/pki/apiserver-etcd-client.key
+      - --etcd-compaction-interval=1800s
+      - --client-ca-file=/etc/kubelab/pki/ca.crt
+      - --tls-cert-file=/etc/kubelab/pki/apiserver.crt
+      - --tls-private-key-file=/etc/kubelab/pki/apiserver.key
+      - --service-cluster-ip-range=10.96.0.0/16
+      - --service-account-issuer=https://kubernetes.default.svc.cluster.local
+      - --service-account-jwks-uri=https://kubernetes.default.svc.cluster.local/openid/v1/jwks
+      - --service-account-key-file=/etc/kubelab/pki/sa.pub
+      - --service-account-signing-key-file=/etc/kubelab/pki/sa.key
+      - --kubelet-certificate-authority=/etc/kubelab/pki/ca.crt
+      - --kubelet-client-certificate=/etc/kubelab/pki/apiserver-kubelet-client.crt
+      - --kubelet-client-key=/etc/kubelab/pki/apiserver-kubelet-client.key
+      - --member-logs-endpoint=https://images-1:5443
+      - --proxy-client-cert-file=/etc/kubelab/pki/front-proxy-client.crt
+      - --proxy-client-key-file=/etc/kubelab/pki/front-proxy-client.key
+      - --requestheader-client-ca-file=/etc/kubelab/pki/front-proxy-ca.crt
+      - --requestheader-allowed-names=front-proxy-client
+      - --default-not-ready-toleration-seconds=30
+      - --default-unreachable-toleration-seconds=0
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-1-1
     hostname: apiserver-1
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -206,53 +275,14 @@ services:
         condition: service_started
       etcd-3:
         condition: service_started
-    command:
-      - apiserver
-      - --bind-address=0.0.0.0
-      - --secure-port=6443
-      - --grpc-port=6444
-      - --etcd-servers=https://etcd-1:2379,https://etcd-2:2379,https://etcd-3:2379
-      - --etcd-cafile=/etc/kubelab/pki/etcd-ca.crt
-      - --etcd-certfile=/etc/kubelab/pki/apiserver-etcd-client.crt
-      - --etcd-keyfile=/etc/kubelab/pki/apiserver-etcd-client.key
-      - --etcd-compaction-interval=1800s
-      - --client-ca-file=/etc/kubelab/pki/ca.crt
-      - --tls-cert-file=/etc/kubelab/pki/apiserver.crt
-      - --tls-private-key-file=/etc/kubelab/pki/apiserver.key
-      - --service-cluster-ip-range=10.96.0.0/16
-      - --service-account-issuer=https://kubernetes.default.svc.cluster.local
-      - --service-account-jwks-uri=https://kubernetes.default.svc.cluster.local/openid/v1/jwks
-      - --service-account-key-file=/etc/kubelab/pki/sa.pub
-      - --service-account-signing-key-file=/etc/kubelab/pki/sa.key
-      - --kubelet-certificate-authority=/etc/kubelab/pki/ca.crt
-      - --kubelet-client-certificate=/etc/kubelab/pki/apiserver-kubelet-client.crt
-      - --kubelet-client-key=/etc/kubelab/pki/apiserver-kubelet-client.key
-      - --member-logs-endpoint=https://images-1:5443
-      - --proxy-client-cert-file=/etc/kubelab/pki/front-proxy-client.crt
-      - --proxy-client-key-file=/etc/kubelab/pki/front-proxy-client.key
-      - --requestheader-client-ca-file=/etc/kubelab/pki/front-proxy-ca.crt
-      - --requestheader-allowed-names=front-proxy-client
-      - --default-not-ready-toleration-seconds=30
-      - --default-unreachable-toleration-seconds=0
     volumes:
       - ./lab/members/apiserver-1:/etc/kubelab:ro
-    labels:
-      kubelab.version: 0.9.0
+
   apiserver-2:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
+    <<: *component
+    command: *apiserver-command
     container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-apiserver-2-1
     hostname: apiserver-2
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
     depends_on:
       init:
         condition: service_completed_successfully
@@ -262,62 +292,12 @@ services:
         condition: service_started
       etcd-3:
         condition: service_started
-    command:
-      - apiserver
-      - --bind-address=0.0.0.0
-      - --secure-port=6443
-      - --grpc-port=6444
-      - --etcd-servers=https://etcd-1:2379,https://etcd-2:2379,https://etcd-3:2379
-      - --etcd-cafile=/etc/kubelab/pki/etcd-ca.crt
-      - --etcd-certfile=/etc/kubelab/pki/apiserver-etcd-client.crt
-      - --etcd-keyfile=/etc/kubelab/pki/apiserver-etcd-client.key
-      - --etcd-compaction-interval=1800s
-      - --client-ca-file=/etc/kubelab/pki/ca.crt
-      - --tls-cert-file=/etc/kubelab/pki/apiserver.crt
-      - --tls-private-key-file=/etc/kubelab/pki/apiserver.key
-      - --service-cluster-ip-range=10.96.0.0/16
-      - --service-account-issuer=https://kubernetes.default.svc.cluster.local
-      - --service-account-jwks-uri=https://kubernetes.default.svc.cluster.local/openid/v1/jwks
-      - --service-account-key-file=/etc/kubelab/pki/sa.pub
-      - --service-account-signing-key-file=/etc/kubelab/pki/sa.key
-      - --kubelet-certificate-authority=/etc/kubelab/pki/ca.crt
-      - --kubelet-client-certificate=/etc/kubelab/pki/apiserver-kubelet-client.crt
-      - --kubelet-client-key=/etc/kubelab/pki/apiserver-kubelet-client.key
-      - --member-logs-endpoint=https://images-1:5443
-      - --proxy-client-cert-file=/etc/kubelab/pki/front-proxy-client.crt
-      - --proxy-client-key-file=/etc/kubelab/pki/front-proxy-client.key
-      - --requestheader-client-ca-file=/etc/kubelab/pki/front-proxy-ca.crt
-      - --requestheader-allowed-names=front-proxy-client
-      - --default-not-ready-toleration-seconds=30
-      - --default-unreachable-toleration-seconds=0
     volumes:
       - ./lab/members/apiserver-2:/etc/kubelab:ro
-    labels:
-      kubelab.version: 0.9.0
+
+  # The load balancer in front of the API servers and the Ingress ports of the nodes.
   lb-1:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-lb-1-1
-    hostname: lb-1
-    dns_opt:
-      - ndots:0
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
-    ports:
-      - 127.0.0.1:${KUBELAB_PORT:-6443}:6443
-      - 127.0.0.1:${KUBELAB_WEB_PORT:-6080}:80
-      - 127.0.0.1:${KUBELAB_WEB_TLS_PORT:-6043}:443
+    <<: *internal-component
     command:
       - lb
       - --listen=0.0.0.0:6443
@@ -326,30 +306,18 @@ services:
       - --metrics-bind-address=0.0.0.0:9101
       - --metrics-access-servers=https://apiserver-1:6443,https://apiserver-2:6443
       - --pki-dir=/etc/kubelab/pki
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-lb-1-1
+    hostname: lb-1
+    ports:
+      - 127.0.0.1:${KUBELAB_PORT:-6443}:6443
+      - 127.0.0.1:${KUBELAB_WEB_PORT:-6080}:80
+      - 127.0.0.1:${KUBELAB_WEB_TLS_PORT:-6043}:443
     volumes:
       - ./lab/members/lb-1:/etc/kubelab:ro
-    labels:
-      kubelab.version: 0.9.0
+
+  # The lab's registry and image cache. It also stops and starts containers for the dashboard.
   images-1:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-images-1-1
-    hostname: images-1
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
-    ports:
-      - 127.0.0.1:${KUBELAB_REGISTRY_PORT:-5001}:5000
+    <<: *component
     command:
       - images
       - --listen=0.0.0.0:5443
@@ -362,6 +330,10 @@ services:
       - --metrics-access-servers=https://apiserver-1:6443,https://apiserver-2:6443
       - --member-pods-server=https://lb-1:6443
       - --host-routes=10.244.0.0/16,10.96.0.0/16
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-images-1-1
+    hostname: images-1
+    ports:
+      - 127.0.0.1:${KUBELAB_REGISTRY_PORT:-5001}:5000
     environment:
       HTTP_PROXY: null
       http_proxy: null
@@ -376,40 +348,10 @@ services:
       - ./lab/images:/var/lib/kubelab
       - ./lab/image-cache:/var/cache/kubelab-images
       - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
-    labels:
-      kubelab.version: 0.9.0
+
+  # Each node runs a container runtime, the kubelet and kube-proxy.
   node-1:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-1-1
-    hostname: node-1
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-      - seccomp=unconfined
-      - apparmor=unconfined
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
-    entrypoint:
-      - sh
-      - /kubelab/packages/node/src/reap.sh
-      - sh
-      - /kubelab/images/member.sh
-    environment:
-      HTTP_PROXY: null
-      http_proxy: null
-      HTTPS_PROXY: null
-      https_proxy: null
-      NO_PROXY: null
-      no_proxy: null
+    <<: *node
     command:
       - node
       - --name=node-1
@@ -428,25 +370,8 @@ services:
       - --images-endpoint=https://images-1:5443
       - --registry-forward=127.0.0.1:${KUBELAB_REGISTRY_PORT:-5001}=images-1:5000
       - --published-web-ports=${KUBELAB_WEB_PORT:-6080}:${KUBELAB_WEB_TLS_PORT:-6043}
-    cap_add:
-      - SYS_ADMIN
-      - NET_ADMIN
-      - SYS_PTRACE
-      - ${KUBELAB_CAP_DAC_READ_SEARCH:-DAC_READ_SEARCH}
-      - ${KUBELAB_CAP_IPC_LOCK:-IPC_LOCK}
-      - ${KUBELAB_CAP_IPC_OWNER:-IPC_OWNER}
-      - ${KUBELAB_CAP_LEASE:-LEASE}
-      - ${KUBELAB_CAP_LINUX_IMMUTABLE:-LINUX_IMMUTABLE}
-      - ${KUBELAB_CAP_NET_BROADCAST:-NET_BROADCAST}
-      - ${KUBELAB_CAP_SYSLOG:-SYSLOG}
-      - ${KUBELAB_CAP_SYS_NICE:-SYS_NICE}
-    device_cgroup_rules:
-      - a *:* rwm
-    cpu_period: 100000
-    cpu_quota: 400000
-    mem_limit: 4294967296
-    tmpfs:
-      - /run:mode=755,exec
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-1-1
+    hostname: node-1
     volumes:
       - ./lab/members/node-1:/etc/kubelab:ro
       - node-1:/var/lib/kubelab
@@ -460,40 +385,9 @@ services:
       - node-1_srv:/srv
       - node-1_tmp:/tmp
       - node-1_var:/var
-    labels:
-      kubelab.version: 0.9.0
+
   node-2:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-2-1
-    hostname: node-2
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-      - seccomp=unconfined
-      - apparmor=unconfined
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
-    entrypoint:
-      - sh
-      - /kubelab/packages/node/src/reap.sh
-      - sh
-      - /kubelab/images/member.sh
-    environment:
-      HTTP_PROXY: null
-      http_proxy: null
-      HTTPS_PROXY: null
-      https_proxy: null
-      NO_PROXY: null
-      no_proxy: null
+    <<: *node
     command:
       - node
       - --name=node-2
@@ -512,25 +406,8 @@ services:
       - --images-endpoint=https://images-1:5443
       - --registry-forward=127.0.0.1:${KUBELAB_REGISTRY_PORT:-5001}=images-1:5000
       - --published-web-ports=${KUBELAB_WEB_PORT:-6080}:${KUBELAB_WEB_TLS_PORT:-6043}
-    cap_add:
-      - SYS_ADMIN
-      - NET_ADMIN
-      - SYS_PTRACE
-      - ${KUBELAB_CAP_DAC_READ_SEARCH:-DAC_READ_SEARCH}
-      - ${KUBELAB_CAP_IPC_LOCK:-IPC_LOCK}
-      - ${KUBELAB_CAP_IPC_OWNER:-IPC_OWNER}
-      - ${KUBELAB_CAP_LEASE:-LEASE}
-      - ${KUBELAB_CAP_LINUX_IMMUTABLE:-LINUX_IMMUTABLE}
-      - ${KUBELAB_CAP_NET_BROADCAST:-NET_BROADCAST}
-      - ${KUBELAB_CAP_SYSLOG:-SYSLOG}
-      - ${KUBELAB_CAP_SYS_NICE:-SYS_NICE}
-    device_cgroup_rules:
-      - a *:* rwm
-    cpu_period: 100000
-    cpu_quota: 400000
-    mem_limit: 4294967296
-    tmpfs:
-      - /run:mode=755,exec
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-2-1
+    hostname: node-2
     volumes:
       - ./lab/members/node-2:/etc/kubelab:ro
       - node-2:/var/lib/kubelab
@@ -544,40 +421,9 @@ services:
       - node-2_srv:/srv
       - node-2_tmp:/tmp
       - node-2_var:/var
-    labels:
-      kubelab.version: 0.9.0
+
   node-3:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-3-1
-    hostname: node-3
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-      - seccomp=unconfined
-      - apparmor=unconfined
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
-    entrypoint:
-      - sh
-      - /kubelab/packages/node/src/reap.sh
-      - sh
-      - /kubelab/images/member.sh
-    environment:
-      HTTP_PROXY: null
-      http_proxy: null
-      HTTPS_PROXY: null
-      https_proxy: null
-      NO_PROXY: null
-      no_proxy: null
+    <<: *node
     command:
       - node
       - --name=node-3
@@ -596,25 +442,8 @@ services:
       - --images-endpoint=https://images-1:5443
       - --registry-forward=127.0.0.1:${KUBELAB_REGISTRY_PORT:-5001}=images-1:5000
       - --published-web-ports=${KUBELAB_WEB_PORT:-6080}:${KUBELAB_WEB_TLS_PORT:-6043}
-    cap_add:
-      - SYS_ADMIN
-      - NET_ADMIN
-      - SYS_PTRACE
-      - ${KUBELAB_CAP_DAC_READ_SEARCH:-DAC_READ_SEARCH}
-      - ${KUBELAB_CAP_IPC_LOCK:-IPC_LOCK}
-      - ${KUBELAB_CAP_IPC_OWNER:-IPC_OWNER}
-      - ${KUBELAB_CAP_LEASE:-LEASE}
-      - ${KUBELAB_CAP_LINUX_IMMUTABLE:-LINUX_IMMUTABLE}
-      - ${KUBELAB_CAP_NET_BROADCAST:-NET_BROADCAST}
-      - ${KUBELAB_CAP_SYSLOG:-SYSLOG}
-      - ${KUBELAB_CAP_SYS_NICE:-SYS_NICE}
-    device_cgroup_rules:
-      - a *:* rwm
-    cpu_period: 100000
-    cpu_quota: 400000
-    mem_limit: 4294967296
-    tmpfs:
-      - /run:mode=755,exec
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-3-1
+    hostname: node-3
     volumes:
       - ./lab/members/node-3:/etc/kubelab:ro
       - node-3:/var/lib/kubelab
@@ -628,42 +457,10 @@ services:
       - node-3_srv:/srv
       - node-3_tmp:/tmp
       - node-3_var:/var
-    labels:
-      kubelab.version: 0.9.0
+
+  # node-4 and node-5 only run if you name them: docker compose up -d node-4
   node-4:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-4-1
-    profiles:
-      - node-4
-    hostname: node-4
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-      - seccomp=unconfined
-      - apparmor=unconfined
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
-    entrypoint:
-      - sh
-      - /kubelab/packages/node/src/reap.sh
-      - sh
-      - /kubelab/images/member.sh
-    environment:
-      HTTP_PROXY: null
-      http_proxy: null
-      HTTPS_PROXY: null
-      https_proxy: null
-      NO_PROXY: null
-      no_proxy: null
+    <<: *node
     command:
       - node
       - --name=node-4
@@ -682,25 +479,10 @@ services:
       - --images-endpoint=https://images-1:5443
       - --registry-forward=127.0.0.1:${KUBELAB_REGISTRY_PORT:-5001}=images-1:5000
       - --published-web-ports=${KUBELAB_WEB_PORT:-6080}:${KUBELAB_WEB_TLS_PORT:-6043}
-    cap_add:
-      - SYS_ADMIN
-      - NET_ADMIN
-      - SYS_PTRACE
-      - ${KUBELAB_CAP_DAC_READ_SEARCH:-DAC_READ_SEARCH}
-      - ${KUBELAB_CAP_IPC_LOCK:-IPC_LOCK}
-      - ${KUBELAB_CAP_IPC_OWNER:-IPC_OWNER}
-      - ${KUBELAB_CAP_LEASE:-LEASE}
-      - ${KUBELAB_CAP_LINUX_IMMUTABLE:-LINUX_IMMUTABLE}
-      - ${KUBELAB_CAP_NET_BROADCAST:-NET_BROADCAST}
-      - ${KUBELAB_CAP_SYSLOG:-SYSLOG}
-      - ${KUBELAB_CAP_SYS_NICE:-SYS_NICE}
-    device_cgroup_rules:
-      - a *:* rwm
-    cpu_period: 100000
-    cpu_quota: 400000
-    mem_limit: 4294967296
-    tmpfs:
-      - /run:mode=755,exec
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-4-1
+    profiles:
+      - node-4
+    hostname: node-4
     volumes:
       - ./lab/members/node-4:/etc/kubelab:ro
       - node-4:/var/lib/kubelab
@@ -714,42 +496,9 @@ services:
       - node-4_srv:/srv
       - node-4_tmp:/tmp
       - node-4_var:/var
-    labels:
-      kubelab.version: 0.9.0
+
   node-5:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-5-1
-    profiles:
-      - node-5
-    hostname: node-5
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-      - seccomp=unconfined
-      - apparmor=unconfined
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
-    entrypoint:
-      - sh
-      - /kubelab/packages/node/src/reap.sh
-      - sh
-      - /kubelab/images/member.sh
-    environment:
-      HTTP_PROXY: null
-      http_proxy: null
-      HTTPS_PROXY: null
-      https_proxy: null
-      NO_PROXY: null
-      no_proxy: null
+    <<: *node
     command:
       - node
       - --name=node-5
@@ -768,25 +517,10 @@ services:
       - --images-endpoint=https://images-1:5443
       - --registry-forward=127.0.0.1:${KUBELAB_REGISTRY_PORT:-5001}=images-1:5000
       - --published-web-ports=${KUBELAB_WEB_PORT:-6080}:${KUBELAB_WEB_TLS_PORT:-6043}
-    cap_add:
-      - SYS_ADMIN
-      - NET_ADMIN
-      - SYS_PTRACE
-      - ${KUBELAB_CAP_DAC_READ_SEARCH:-DAC_READ_SEARCH}
-      - ${KUBELAB_CAP_IPC_LOCK:-IPC_LOCK}
-      - ${KUBELAB_CAP_IPC_OWNER:-IPC_OWNER}
-      - ${KUBELAB_CAP_LEASE:-LEASE}
-      - ${KUBELAB_CAP_LINUX_IMMUTABLE:-LINUX_IMMUTABLE}
-      - ${KUBELAB_CAP_NET_BROADCAST:-NET_BROADCAST}
-      - ${KUBELAB_CAP_SYSLOG:-SYSLOG}
-      - ${KUBELAB_CAP_SYS_NICE:-SYS_NICE}
-    device_cgroup_rules:
-      - a *:* rwm
-    cpu_period: 100000
-    cpu_quota: 400000
-    mem_limit: 4294967296
-    tmpfs:
-      - /run:mode=755,exec
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-node-5-1
+    profiles:
+      - node-5
+    hostname: node-5
     volumes:
       - ./lab/members/node-5:/etc/kubelab:ro
       - node-5:/var/lib/kubelab
@@ -800,28 +534,10 @@ services:
       - node-5_srv:/srv
       - node-5_tmp:/tmp
       - node-5_var:/var
-    labels:
-      kubelab.version: 0.9.0
+
+  # The controller managers elect a leader, which runs the controllers.
   controller-manager-1:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-1-1
-    hostname: controller-manager-1
-    dns_opt:
-      - ndots:0
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
+    <<: *internal-component
     command:
       - controller-manager
       - --kubeconfig=/etc/kubelab/controller-manager.conf
@@ -850,30 +566,13 @@ services:
       - --node-eviction-rate=100
       - --secondary-node-eviction-rate=0.1
       - --large-cluster-size-threshold=0
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-1-1
+    hostname: controller-manager-1
     volumes:
       - ./lab/members/controller-manager-1:/etc/kubelab:ro
-    labels:
-      kubelab.version: 0.9.0
+
   controller-manager-2:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-2-1
-    hostname: controller-manager-2
-    dns_opt:
-      - ndots:0
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
+    <<: *internal-component
     command:
       - controller-manager
       - --kubeconfig=/etc/kubelab/controller-manager.conf
@@ -902,30 +601,14 @@ services:
       - --node-eviction-rate=100
       - --secondary-node-eviction-rate=0.1
       - --large-cluster-size-threshold=0
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-controller-manager-2-1
+    hostname: controller-manager-2
     volumes:
       - ./lab/members/controller-manager-2:/etc/kubelab:ro
-    labels:
-      kubelab.version: 0.9.0
+
+  # The schedulers elect a leader, which assigns pods to nodes.
   scheduler-1:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-1-1
-    hostname: scheduler-1
-    dns_opt:
-      - ndots:0
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
+    <<: *internal-component
     command:
       - scheduler
       - --kubeconfig=/etc/kubelab/scheduler.conf
@@ -936,30 +619,13 @@ services:
       - --leader-elect-renew-deadline=3s
       - --leader-elect-retry-period=1s
       - --master=grpcs://apiserver-1:6444,grpcs://apiserver-2:6444
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-1-1
+    hostname: scheduler-1
     volumes:
       - ./lab/members/scheduler-1:/etc/kubelab:ro
-    labels:
-      kubelab.version: 0.9.0
+
   scheduler-2:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-2-1
-    hostname: scheduler-2
-    dns_opt:
-      - ndots:0
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
+    <<: *internal-component
     command:
       - scheduler
       - --kubeconfig=/etc/kubelab/scheduler.conf
@@ -970,32 +636,14 @@ services:
       - --leader-elect-renew-deadline=3s
       - --leader-elect-retry-period=1s
       - --master=grpcs://apiserver-1:6444,grpcs://apiserver-2:6444
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-scheduler-2-1
+    hostname: scheduler-2
     volumes:
       - ./lab/members/scheduler-2:/etc/kubelab:ro
-    labels:
-      kubelab.version: 0.9.0
+
+  # The dashboard. To get its URL: docker compose run --rm kubelab open
   dashboard-1:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-dashboard-1-1
-    hostname: dashboard-1
-    dns_opt:
-      - ndots:0
-    restart: unless-stopped
-    security_opt:
-      - label=disable
-    stop_grace_period: 20s
-    cpu_shares: 4096
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
-    ports:
-      - 127.0.0.1:${KUBELAB_DASHBOARD_PORT:-6480}:6480
+    <<: *internal-component
     command:
       - dashboard
       - --lab=lab
@@ -1009,121 +657,57 @@ services:
       - --metrics-bind-address=0.0.0.0:9103
       - --metrics-access-servers=https://apiserver-1:6443,https://apiserver-2:6443
       - --print-url=http://127.0.0.1:${KUBELAB_DASHBOARD_PORT:-6480}
+    container_name: ${COMPOSE_PROJECT_NAME:-kubelab}-dashboard-1-1
+    hostname: dashboard-1
+    ports:
+      - 127.0.0.1:${KUBELAB_DASHBOARD_PORT:-6480}:6480
     volumes:
       - ./lab/members/dashboard-1:/etc/kubelab:ro
-    labels:
-      kubelab.version: 0.9.0
+
+  # Forwards node ports from the host's loopback address.
   publisher:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
+    <<: *daemon
+    command:
+      - publisher
+      - --server=https://127.0.0.1:${KUBELAB_PORT:-6443}
     network_mode: host
     userns_mode: host
-    restart: unless-stopped
     cap_drop:
       - ALL
     cap_add:
       - DAC_OVERRIDE
-    security_opt:
-      - label=disable
-    logging:
-      driver: json-file
-      options:
-        max-size: 20m
-        max-file: "2"
-    depends_on:
-      init:
-        condition: service_completed_successfully
-    command:
-      - publisher
-      - --server=https://127.0.0.1:${KUBELAB_PORT:-6443}
     volumes:
       - ./lab/members/images-1:/etc/kubelab:ro
-    labels:
-      kubelab.version: 0.9.0
+
+  # The tools, as in: docker compose run --rm kubectl get nodes
   kubectl:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    profiles:
-      - tools
+    <<: *tool
     entrypoint:
       - sh
       - /kubelab/images/tools.sh
       - kubectl
       - --server=https://lb-1:6443
-    init: true
     environment:
       KUBELAB_COMPOSE_FOLDER: /project
       TINI_KILL_PROCESS_GROUP: "1"
       NO_PROXY: lb-1
-    working_dir: /project
     volumes:
       - .:/project
-    security_opt:
-      - label=disable
-    labels:
-      kubelab.version: 0.9.0
+
   kubelab:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    profiles:
-      - tools
+    <<: *lab-tool
     entrypoint:
       - sh
       - /kubelab/images/tools.sh
       - kubelab
-    init: true
-    environment:
-      KUBELAB_COMPOSE_FOLDER: /project
-      TINI_KILL_PROCESS_GROUP: "1"
-      HTTP_PROXY: null
-      http_proxy: null
-      HTTPS_PROXY: null
-      https_proxy: null
-      NO_PROXY: null
-      no_proxy: null
-      KUBELAB_HELM_MIRROR: null
-      KUBELAB_DEBUG: null
-      NO_COLOR: null
-    working_dir: /project
-    volumes:
-      - .:/project
-      - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
-    security_opt:
-      - label=disable
-    network_mode: host
-    labels:
-      kubelab.version: 0.9.0
+
   shell:
-    image: kubelab:0.9.0-aa769e92
-    pull_policy: never
-    profiles:
-      - tools
+    <<: *lab-tool
     entrypoint:
       - sh
       - /kubelab/images/tools.sh
       - shell
-    init: true
-    environment:
-      KUBELAB_COMPOSE_FOLDER: /project
-      TINI_KILL_PROCESS_GROUP: "1"
-      HTTP_PROXY: null
-      http_proxy: null
-      HTTPS_PROXY: null
-      https_proxy: null
-      NO_PROXY: null
-      no_proxy: null
-      KUBELAB_HELM_MIRROR: null
-      KUBELAB_DEBUG: null
-      NO_COLOR: null
-    working_dir: /project
-    volumes:
-      - .:/project
-      - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
-    security_opt:
-      - label=disable
-    network_mode: host
-    labels:
-      kubelab.version: 0.9.0
+
 volumes:
   etcd-1: {}
   etcd-2: {}

@@ -28,7 +28,8 @@ const PATIENT: Readonly<Record<string, string>> = {
 
 /** Returns an override file for `docker-compose.yml` that only changes the timing flags in `PATIENT`. */
 function patientOverride(): string {
-  const { services } = parse(readFileSync(join(ROOT, 'docker-compose.yml'), 'utf8')) as {
+  const text = readFileSync(join(ROOT, 'docker-compose.yml'), 'utf8');
+  const { services } = parse(text, { merge: true, maxAliasCount: -1 }) as {
     services: Record<string, { command?: string[] }>;
   };
   const patient = (word: string) =>
