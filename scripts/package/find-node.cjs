@@ -59,12 +59,5 @@ function download({ spec, integrity }, path) {
   }
 }
 
-if (Number.parseInt(process.versions.node, 10) < 26) {
-  process.stderr.write(
-    `kubelab: Node.js 26 or later is required (found ${process.version}); see https://nodejs.org/en/download\n`,
-  );
-  process.exitCode = 1;
-} else {
-  const isShared = process.platform === 'linux' && process.config.variables.node_shared;
-  process.stdout.write(isShared ? portableNode() : process.execPath);
-}
+const isShared = process.platform === 'linux' && process.config.variables.node_shared;
+process.stdout.write(isShared ? portableNode() : process.execPath);

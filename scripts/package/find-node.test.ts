@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-test("a distribution's Node.js is replaced by one download, and an old one is rejected", () => {
+test("a distribution's Node.js is replaced by one download", () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'kubelab-test-'));
   const at = (name: string) => join(folder.path, name);
   const script = (name: string, text: string) =>
@@ -34,10 +34,6 @@ test("a distribution's Node.js is replaced by one download, and an old one is re
     const words = ['-r', './system.cjs', 'find-node.cjs', at('cache'), ...flags];
     return spawnSync(process.execPath, words, { cwd: folder.path, env, encoding: 'utf8' });
   };
-
-  writeFileSync(at('system.cjs'), "Object.defineProperty(process.versions, 'node', { value: '24.21.0' })");
-  assert.match(findWith('exit 1').stderr, /Node.js 26 or later is required/);
-  assert.equal(findWith('exit 1').status, 1);
 
   const shared = { platform: { value: 'linux' }, config: { value: { variables: { node_shared: true } } } };
   writeFileSync(at('system.cjs'), `Object.defineProperties(process, ${JSON.stringify(shared)})`);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
@@ -35,7 +35,11 @@ suite('the installed package', { timeout: 600_000 }, () => {
        console.log(members.find(({ name }) => name === 'node-1').state, lab.kubeconfig !== '');
        await lab.down();`,
     );
-    assert.equal((await run('node', ['lab.js'])).trim(), 'down true');
+    // The library must use the Node.js that runs it, not an older one that is first in PATH.
+    await mkdir(join(folder, 'old'));
+    await writeFile(join(folder, 'old/node'), '#!/bin/sh\necho v24.21.0', { mode: 0o755 });
+    const path = `PATH=${join(folder, 'old')}:${process.env.PATH}`;
+    assert.equal((await run('env', [path, process.execPath, 'lab.js'])).trim(), 'down true');
     const { faults, history } = await readRecording(join(folder, 'run.html'));
     assert.deepEqual([faults.map(({ members }) => members), history.last > 1], [[['node-1']], true]);
   });

@@ -6,7 +6,7 @@
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { dirname, resolve as resolvePath } from 'node:path';
+import { resolve as resolvePath } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -48,9 +48,13 @@ export class LabRunner {
   }
 
   get env(): NodeJS.ProcessEnv {
-    // An IDE may run tests with a Node.js that is not in PATH.
-    const PATH = `${process.env.PATH ?? '/usr/bin:/bin'}:${dirname(process.execPath)}`;
-    return { ...process.env, PATH, KUBELAB_HOME: this.home };
+    // An IDE may run tests with a Node.js that is not in PATH, or that comes after an older one.
+    return {
+      PATH: '/usr/bin:/bin',
+      ...process.env,
+      KUBELAB_NODEJS: process.execPath,
+      KUBELAB_HOME: this.home,
+    };
   }
 
   /** Runs a call in a helper process. Concurrent calls get separate helpers, because a lab's locks are held per process. */
