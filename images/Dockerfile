@@ -8,7 +8,7 @@ FROM ${NODE_BASE} AS context
 LABEL kubelab.image=context
 WORKDIR /kubelab
 COPY . ./
-RUN node images/sort-context.ts /sorted
+RUN node images/require-node.cjs && node images/sort-context.ts /sorted
 
 # npm's settings may hold a token, so npm runs in stages that do not become part of the image.
 FROM ${NODE_BASE} AS npm

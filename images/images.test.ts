@@ -47,6 +47,25 @@ suite('the base image', () => {
         file,
       );
   });
+
+  test('the first step of both Dockerfiles rejects a base image with an older Node.js', () => {
+    for (const file of ['Dockerfile', 'Dockerfile.package'])
+      assert.match(
+        /^RUN .*/m.exec(readFileSync(join(ROOT, 'images', file), 'utf8'))?.[0] ?? '',
+        /^RUN node \S+require-node.cjs &&/,
+      );
+
+    const runOn = (major: number) => {
+      const script = `Object.defineProperty(process.versions, 'node', { value: '${major}.1.0' });
+        require('./images/require-node.cjs')`;
+      return spawnSync(process.execPath, ['-e', script], { cwd: ROOT, encoding: 'utf8' });
+    };
+    const required = Number(/\d+/.exec(PUBLIC_BASE)?.[0]);
+    assert.equal(runOn(required).status, 0);
+    const { status, stderr } = runOn(required - 1);
+    assert.equal(status, 1);
+    assert.match(stderr, new RegExp(`NODE_BASE from .env.*${PUBLIC_BASE}.*npm run images`, 's'));
+  });
 });
 
 suite("the host's settings in the image build", () => {
