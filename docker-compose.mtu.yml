@@ -2,6 +2,11 @@
 # docker compose -f docker-compose.yml -f docker-compose.mtu.yml up
 # Written by scripts/generate-compose.ts.
 
+services:
+  init:
+    environment:
+      KUBELAB_MTU: ${KUBELAB_MTU:-1280}
+
 networks:
   default:
     driver_opts:

@@ -129,6 +129,20 @@ for (const { overlay, policy, addresses, mtu } of CASES) {
           60_000,
         );
       }
+    });
+
+    test('later commands keep the network and the containers without naming the files', async () => {
+      const inFolder = [`--chdir=${folder}`, '--unset=KUBELAB_MTU', program, ...words, '-p', PROJECT];
+      const plain = (...args: string[]) => run('env', [...inFolder, ...args]);
+      const filter = `--filter=label=com.docker.compose.project=${PROJECT}`;
+      const ids = async () => [
+        await run('docker', ['network', 'ls', '--quiet', filter]),
+        await run('docker', ['ps', '--quiet', filter, '--filter=name=apiserver', '--filter=name=node']),
+      ];
+      const first = await ids();
+      assert.match(await plain('run', '--rm', '-T', 'kubectl', 'get', 'service', 'web'), /ClusterIP/);
+      await plain('up', '-d');
+      assert.deepEqual(await ids(), first);
       hasPassed = true;
     });
   });

@@ -22,8 +22,12 @@ export function otherVersion(plan: LabPlan, states: States): string | undefined 
   if (version === undefined) return undefined;
 
   const problem = `lab "${plan.name}" is running ${describeVersion(version)}`;
-  if (describeLab(plan).managesMembers) return problem;
-  throw new UsageError(problem, `run "${composeCommand(plan)} up -d" to update it to ${KUBELAB_VERSION}`);
+  const { managesMembers, composeProject } = describeLab(plan);
+  if (managesMembers) return problem;
+  throw new UsageError(
+    problem,
+    `run "${composeCommand(composeProject)} up -d" to update it to ${KUBELAB_VERSION}`,
+  );
 }
 
 /** `states` saves a request if the caller has them. */

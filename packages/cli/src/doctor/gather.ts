@@ -19,7 +19,6 @@ import { coveringRoutesCommand, hasLabRoute, otherRouteIn, tryNode } from '@kube
 import {
   ANY_ENGINE,
   COMPOSE_PORTS,
-  composeCommand,
   describeDriver,
   describeLab,
   type DriverName,
@@ -110,7 +109,7 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
           },
     engineMtu: used && (await mtuOf('bridge')),
     labMtu: used && plan && lab?.managesMembers ? await mtuOf(networkName(plan)) : undefined,
-    composeCommand: plan && lab?.managesMembers === false ? composeCommand(plan) : undefined,
+    composeLab: lab?.composeProject,
     coveredRanges: plan && lab?.hasPodNetwork ? await coveredRanges(plan) : undefined,
   };
 }

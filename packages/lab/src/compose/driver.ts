@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
-import { composeCommand } from '../core/description.ts';
+import { composeCommand } from '../core/compose-command.ts';
 import type { MemberPlan } from '../core/plan.ts';
 import { containerName } from '../drivers/docker/containers.ts';
 import { DockerDriver } from '../drivers/docker/driver.ts';
@@ -8,7 +8,7 @@ import { docker } from '../drivers/docker/engine.ts';
 import { KEPT_FOLDERS, keptVolumeName } from '../drivers/docker/kept-folders.ts';
 import { COMPOSE_LABELS, publisherContainers } from '../drivers/docker/objects.ts';
 import type { DriverLab } from '../drivers/driver.ts';
-import { changeProfiles } from './profiles.ts';
+import { changeEnvFile, withProfiles } from './env-file.ts';
 
 /**
  * The driver for labs that run under Docker Compose. It only operates on existing containers, and leaves creating containers,
@@ -25,7 +25,7 @@ export class ComposeDriver extends DockerDriver {
     if (missing !== undefined)
       throw new UsageError(
         `${missing.name} has no container`,
-        `run "${composeCommand(lab.plan)} up -d" to create it`,
+        `run "${composeCommand(lab.plan.compose)} up -d" to create it`,
       );
     const verbs: Readonly<Record<string, string>> = { down: 'start', paused: 'unpause' };
     await Promise.all(
@@ -40,7 +40,9 @@ export class ComposeDriver extends DockerDriver {
   /** Removes an extra node with its data. Its certificates stay, because `init` prepares all nodes. */
   override async discard(lab: DriverLab, member: MemberPlan): Promise<void> {
     const { plan, folder } = lab;
-    await changeProfiles(dirname(folder.path), (profiles) => profiles.filter((name) => name !== member.name));
+    await changeEnvFile(dirname(folder.path), (text) =>
+      withProfiles(text, (profiles) => profiles.filter((name) => name !== member.name)),
+    );
     if ((await this.status(lab)).has(member.name)) await docker('rm', '--force', containerName(plan, member));
 
     const data = `${plan.compose?.project}_${member.name}`;

@@ -110,7 +110,11 @@ export function composeOverlay(family: 'dual' | 'ipv6'): Readonly<Record<string,
 
 /** Lowers the MTU of the lab's network. It is a separate file, because Compose rejects an existing network whose options differ. */
 export function composeMtuOverlay(): Readonly<Record<string, unknown>> {
-  return { networks: { default: { driver_opts: { [MTU_OPTION]: `\${KUBELAB_MTU:-1280}` } } } };
+  const mtu = `\${KUBELAB_MTU:-1280}`;
+  return {
+    services: { init: { environment: { KUBELAB_MTU: mtu } } },
+    networks: { default: { driver_opts: { [MTU_OPTION]: mtu } } },
+  };
 }
 
 /**

@@ -12,10 +12,12 @@ import { askEngine } from '../drivers/docker/engine-api.ts';
 import { engineSettings } from '../folder/node-files.ts';
 import { giveToOwnerOf } from '../folder/owners.ts';
 import { labPkiPlan } from '../folder/pki.ts';
+import { findOwnLab } from '../in-container/list.ts';
 import { SaveFolder } from '../saves/save-folder.ts';
+import { changeEnvFile, withProfiles } from './env-file.ts';
+import { keepNetwork } from './keep-network.ts';
 import { containersOfOwnProject, portMappingsOf, serviceOf } from './open.ts';
 import { composePlan, EXTRA_NODES } from './plan.ts';
-import { changeProfiles } from './profiles.ts';
 import { renewCertificates } from './renew-certificates.ts';
 import { type EngineKind, nodePortNotice, refusalOfEngine } from './require-engine.ts';
 
@@ -46,16 +48,39 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
   summary: 'Creates the certificates and kubeconfigs of the Compose lab, then exits.',
   flags: initFlags,
   async start({ flags, env, log, clock, fatal }) {
+    // Also print an error as plain text, because a JSON log line is easy to miss in Compose's output, and no
+    // other service starts after this failure.
+    const fail = (summary: string, text: string) => {
+      process.stderr.write(`Error: ${text}\n`);
+      return fatal(summary);
+    };
     const refusal = await refusalOfEngine(env);
-    if (refusal !== undefined) {
-      // Also print the error as plain text, because a JSON log line is easy to miss in Compose's output, and no other service starts after
-      // this failure.
-      process.stderr.write(`Error: ${refusal}. See docs/machines.md for alternatives.\n`);
-      return fatal('the engine cannot run nodes');
-    }
+    if (refusal !== undefined)
+      return fail('the engine cannot run nodes', `${refusal}. See docs/machines.md for alternatives.`);
     const family = IP_FAMILIES.find((name) => name === flags['ip-family']);
     if (family === undefined)
       throw new UsageError(`invalid argument "${flags['ip-family']}" for "--ip-family" flag`);
+    const { project } = flags;
+    // The user who started the lab must be able to read the kubeconfig, edit .env, and delete the folder.
+    const giveToUser = async () => {
+      if (project === undefined) return;
+      for (const path of [flags.folder, join(project, '.env')]) {
+        const err = await giveToOwnerOf(join(project, 'docker-compose.yml'), path);
+        if (err !== undefined) log.warn("could not change the owner of the lab's files", { err });
+      }
+    };
+
+    if (project !== undefined) {
+      const own = await findOwnLab().catch((err: unknown) =>
+        log.warn('could not identify the Compose project', { err }),
+      );
+      const place = { project, folder: flags.folder, name: own?.lab, hostPath: own?.composeFolder };
+      const problem = await keepNetwork(place, { family, mtu: env['KUBELAB_MTU'] }, log);
+      if (problem !== undefined) {
+        await giveToUser();
+        return fail("the lab's network settings differ", problem);
+      }
+    }
     const plan = composePlan(flags['api-port'], family, EXTRA_NODES);
     if (!pathExists(join(flags.folder, 'pki/admin.crt')))
       await new SaveFolder(join(flags.folder, 'images')).setFirstDue(true);
@@ -73,16 +98,11 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     // Docker would create these folders as root.
     for (const name of ['images', 'image-cache']) await mkdir(join(flags.folder, name), { recursive: true });
 
-    if (flags.project !== undefined) {
-      const written = await recordContainers(flags.project, flags.folder).catch((err: unknown) =>
+    if (project !== undefined)
+      await recordContainers(project, flags.folder).catch((err: unknown) =>
         log.warn("could not record the project's nodes and ports", { err }),
       );
-      // The user who started the lab must be able to read the kubeconfig, and to delete the folder.
-      for (const path of [flags.folder, written ?? []].flat()) {
-        const err = await giveToOwnerOf(join(flags.project, 'docker-compose.yml'), path);
-        if (err !== undefined) log.warn("could not change the owner of the lab's files", { err });
-      }
-    }
+    await giveToUser();
     await syncFileSystem(flags.folder);
     log.info('lab folder is ready', { folder: flags.folder });
   },
@@ -90,13 +110,13 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
 
 /**
  * Records the ports and the extra nodes of the project. Compose creates all containers before it starts the
- * first one. Returns the path of the `.env` file if it was written.
+ * first one.
  */
-async function recordContainers(project: string, folder: string): Promise<string | undefined> {
+async function recordContainers(project: string, folder: string): Promise<void> {
   const containers = await containersOfOwnProject();
   const ports = JSON.stringify(portMappingsOf(containers));
   await replaceFile(join(folder, 'members/images-1', COMPOSE_PORTS_FILE), ports);
 
   const extra = EXTRA_NODES.filter((name) => containers.some((each) => serviceOf(each) === name));
-  return changeProfiles(project, (profiles) => [...profiles, ...extra]);
+  await changeEnvFile(project, (text) => withProfiles(text, (profiles) => [...profiles, ...extra]));
 }

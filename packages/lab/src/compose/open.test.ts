@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { LabIpFamily } from '../core/settings.ts';
+import { composeCommand } from '../core/compose-command.ts';
 import { memberCommand } from '../core/member-command.ts';
 import { apiAddress, findMember } from '../core/plan.ts';
 import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
@@ -71,6 +72,27 @@ test('the ports of a stopped container stay reserved', () => {
 test('the plan uses the IP family of the Compose project', () => {
   for (const family of ['ipv4', 'dual', 'ipv6'] as const)
     assert.equal(planOfContainers(project('shop', { family }))?.ipFamily ?? 'ipv4', family);
+});
+
+test('hints name the files that the lab was last started with', () => {
+  const command = (files: string) => {
+    const containers = project('shop');
+    const [first] = containers;
+    assert.ok(first);
+    const Labels = {
+      ...first.Config.Labels,
+      [COMPOSE_LABELS.service]: 'init',
+      [COMPOSE_LABELS.files]: files,
+    };
+    return composeCommand(
+      planOfContainers([...containers, { ...first, Config: { Labels, Cmd: [] } }])?.compose,
+    );
+  };
+  assert.equal(command('/a/docker-compose.yml'), 'docker compose -p shop');
+  assert.equal(
+    command('/a, b/docker-compose.yml,/a, b/docker-compose.ipv6.yml'),
+    "docker compose -p shop -f '/a, b/docker-compose.yml' -f '/a, b/docker-compose.ipv6.yml'",
+  );
 });
 
 test('of several Compose projects, a running one is chosen, or else the newest', () => {

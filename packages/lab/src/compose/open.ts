@@ -1,9 +1,11 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { overlayOf } from '../core/compose-command.ts';
 import type { LabPlan } from '../core/plan.ts';
 import type { PortMapping } from '../core/publishing.ts';
 import { IP_FAMILIES } from '../core/up-settings.ts';
 import { docker, inspectContainers } from '../drivers/docker/engine.ts';
+import { networkMtu } from '../drivers/docker/network.ts';
 import { COMPOSE_LABELS } from '../drivers/docker/objects.ts';
 import type { OpenLab } from '../drivers/driver.ts';
 import { LabFolder } from '../folder/folder.ts';
@@ -45,11 +47,20 @@ export async function composeLab(): Promise<OpenLab | undefined> {
   if (found?.path !== folder.path || performance.now() - found.atMs > REUSE_MS) {
     const containers =
       mounted === undefined ? containersFrom(dirname(folder.path)) : containersOfOwnProject();
-    found = { path: folder.path, plan: planOfContainers(await containers), atMs: performance.now() };
+    found = {
+      path: folder.path,
+      plan: await withMtu(planOfContainers(await containers)),
+      atMs: performance.now(),
+    };
   }
 
   const { plan } = found;
   return plan && { folder, plan, state: { version: 1, plan, down: [] }, driver: new ComposeDriver() };
+}
+
+async function withMtu(plan: LabPlan | undefined): Promise<LabPlan | undefined> {
+  if (plan?.compose?.files?.some((file) => overlayOf(file) === 'mtu') !== true) return plan;
+  return { ...plan, compose: { ...plan.compose, mtu: await networkMtu(plan.compose.network) } };
 }
 
 /** The Compose lab has its own image cache, because Docker would create a missing `KUBELAB_HOME` as root. */
@@ -125,11 +136,14 @@ export function planOfContainers(all: readonly ServiceContainer[]): LabPlan | un
     words.includes(`--service-cluster-ip-range=${composePlan(undefined, each).serviceCidr}`),
   );
   const plan = composePlan(undefined, family, own.map(serviceOf));
+  // Compose recreates `init` when the family or MTU changes. Other containers may have an outdated label.
+  const init = all.find((each) => serviceOf(each) === 'init' && projectOf(each) === projectOf(first));
   return {
     ...plan,
     compose: {
       project: projectOf(first),
       network: first.HostConfig.NetworkMode,
+      files: (init ?? first).Config.Labels[COMPOSE_LABELS.files]?.split(/(?<=\.ya?ml|\.json),/),
       containers: Object.fromEntries(own.map((each) => [serviceOf(each), each.Name.replace(/^\//, '')])),
     },
     members: plan.members.map((member) => {

@@ -3,6 +3,7 @@
  * the stored plan, which are optional. Other code can then check for a capability instead of a mode. Pure.
  */
 import { oncePer, UsageError } from '@kubelab/component-base';
+import { composeCommand } from './compose-command.ts';
 import type { Gap } from './gaps.ts';
 import {
   type DriverName,
@@ -175,6 +176,8 @@ export interface LabDescription extends DriverCapabilities, PresetCapabilities, 
    * True if kubelab itself stores the plan and creates and removes the members, their network and their files. False if Compose does this.
    */
   readonly managesMembers: boolean;
+  /** What `composeCommand` needs to address the lab, if Compose manages it. */
+  readonly composeProject: LabPlan['compose'];
   /** etcd starts in the API server's process, so there is no need to wait for it separately. */
   readonly hasEmbeddedEtcd: boolean;
   /** etcd runs outside the lab, which has no etcd members. */
@@ -240,6 +243,7 @@ function resolve(plan: LabPlan): LabDescription {
     hasSystemd: plan.init === 'systemd',
     hasControlPlane,
     managesMembers,
+    composeProject: plan.compose,
     canBeSaved: hasControlPlane && isOwn('apiserver'),
     canBeBackedUp: managesMembers && plan.upstream === undefined && plan.store === undefined,
     keepsTraces: isOwn('apiserver'),
@@ -294,12 +298,7 @@ export function requireManagedMembers(
   instead: (compose: string) => string,
 ): void {
   if (!describeLab(plan).managesMembers)
-    throw new UsageError(managedByCompose(what), instead(composeCommand(plan)));
-}
-
-/** Returns the `docker compose` command prefix that selects this lab's project. */
-export function composeCommand({ compose }: LabPlan): string {
-  return compose === undefined ? 'docker compose' : `docker compose -p ${compose.project}`;
+    throw new UsageError(managedByCompose(what), instead(composeCommand(plan.compose)));
 }
 
 function managedByCompose(what: string): string {

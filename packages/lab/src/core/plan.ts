@@ -86,6 +86,9 @@ export interface LabPlan extends LabBasics, PartChoices, AddonPods {
 export interface ComposeProject {
   readonly project: string;
   readonly network: string;
+  /** The Compose files that the lab was started with, and its MTU if one of them sets it. */
+  readonly files?: readonly string[] | undefined;
+  readonly mtu?: number | undefined;
   /** The container name of each member. */
   readonly containers: Readonly<Record<string, string>>;
 }

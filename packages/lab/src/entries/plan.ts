@@ -24,8 +24,8 @@ export {
   nominalHosts,
   workerCount,
 } from '../core/control-plane-pods.ts';
+export { composeCommand } from '../core/compose-command.ts';
 export {
-  composeCommand,
   type DriverCapabilities,
   describeDriver,
   describeLab,

@@ -34,6 +34,8 @@ export interface OwnContainer {
   readonly lab: string;
   /** The lab's folder on the host. A Compose lab has none. */
   readonly folder?: string | undefined;
+  /** The folder of `docker-compose.yml` on the host. Only a Compose lab has one. */
+  readonly composeFolder?: string | undefined;
   /** The id of the image that all members run from. */
   readonly image: string;
   /** The `--filter` arguments that select this lab's containers. */
@@ -78,7 +80,13 @@ export async function findOwnLab(): Promise<OwnContainer> {
   const project = labels[COMPOSE_LABELS.project];
   if (project === undefined) throw new Error('this container does not belong to a lab');
   const filter = ['--filter', `label=${COMPOSE_LABELS.project}=${project}`];
-  return { lab: project, image, filter, memberLabel: COMPOSE_LABELS.service };
+  return {
+    lab: project,
+    composeFolder: labels[COMPOSE_LABELS.folder],
+    image,
+    filter,
+    memberLabel: COMPOSE_LABELS.service,
+  };
 }
 
 type Inspected = [

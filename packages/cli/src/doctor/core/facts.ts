@@ -1,5 +1,5 @@
 import type { NetnsProbe } from '@kubelab/lab/netns';
-import type { DriverName, Engine, Host, Obstacle, ProxyFiles } from '@kubelab/lab/plan';
+import type { DriverName, Engine, Host, LabPlan, Obstacle, ProxyFiles } from '@kubelab/lab/plan';
 
 /** Information that `doctor` collects about a machine. A field is absent if it could not be determined. */
 export interface Facts {
@@ -44,8 +44,8 @@ export interface Facts {
   /** The MTU of the engine's default network and of the lab's network. */
   readonly engineMtu?: number | undefined;
   readonly labMtu?: number | undefined;
-  /** The Compose command for the lab, if Compose manages it. */
-  readonly composeCommand?: string | undefined;
+  /** Set if Compose manages the lab. */
+  readonly composeLab?: LabPlan['compose'];
   readonly lookups?: Lookups | undefined;
   /** The lab's pod and Service ranges that another of this machine's routes covers. */
   readonly coveredRanges?: readonly CoveredRange[] | undefined;

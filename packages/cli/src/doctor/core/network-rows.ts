@@ -1,6 +1,7 @@
 /** The `doctor` checks for ports, firewalls and internet access. Pure. */
 import {
   COMPOSE_PORTS,
+  composeCommand,
   type DriverCapabilities,
   hasProxy,
   HIDDEN_LOGIN,
@@ -154,14 +155,14 @@ export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: Drive
 }
 
 export function mtu(
-  { uplink, engineMtu = USUAL_MTU, labMtu, nameFlag = '' }: Facts,
+  { uplink, engineMtu = USUAL_MTU, labMtu, composeLab, nameFlag = '' }: Facts,
   driver: DriverCapabilities,
 ): Verdict | undefined {
   const smallest = Math.min(uplink?.mtu ?? USUAL_MTU, engineMtu);
   const ofEngine = smallest < (uplink?.mtu ?? USUAL_MTU) && smallest < USUAL_MTU;
   const found = ofEngine ? `${engineMtu} in the engine` : uplink && `${uplink.mtu} on ${uplink.device}`;
   if (found === undefined) return undefined;
-  if (smallest >= USUAL_MTU || !driver.needsEngine) return fine(found);
+  if (smallest >= (composeLab?.mtu ?? USUAL_MTU) || !driver.needsEngine) return fine(found);
   if (labMtu !== undefined && labMtu > smallest) {
     const problem = `the lab's network has an MTU of ${labMtu}, so pulls and downloads can stall`;
     return {
@@ -171,18 +172,19 @@ export function mtu(
       mend: `run "kubelab stop${nameFlag}" and "kubelab start${nameFlag}"`,
     };
   }
+  const down = composeLab === undefined ? '' : `"${composeCommand(composeLab)} down" and `;
   return {
     level: 'note',
     found,
     problem: '"kubelab up" detects this MTU, but Compose does not',
-    mend: `run "KUBELAB_MTU=${smallest} docker compose -f docker-compose.yml -f docker-compose.mtu.yml up"`,
+    mend: `run ${down}"${composeCommand(composeLab, smallest)} up -d"`,
   };
 }
 
-function restartLab({ composeCommand, nameFlag = '' }: Facts): string {
-  return composeCommand === undefined
+function restartLab({ composeLab, nameFlag = '' }: Facts): string {
+  return composeLab === undefined
     ? `run "kubelab stop${nameFlag}" and "kubelab start${nameFlag}"`
-    : `run "${composeCommand} restart"`;
+    : `run "${composeCommand(composeLab)} restart"`;
 }
 
 export function dns(facts: Facts): Verdict | undefined {

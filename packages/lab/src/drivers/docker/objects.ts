@@ -39,6 +39,7 @@ export const COMPOSE_LABELS = {
   project: 'com.docker.compose.project',
   service: 'com.docker.compose.service',
   folder: 'com.docker.compose.project.working_dir',
+  files: 'com.docker.compose.project.config_files',
   /** The value is `True` if `docker compose run` created the container, and `False` if it is a regular service container. */
   oneOff: 'com.docker.compose.oneoff',
 } as const;

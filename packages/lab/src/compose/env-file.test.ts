@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withProfiles } from './profiles.ts';
+import { withProfiles } from './env-file.ts';
 
 const add = (text: string) => withProfiles(text, (names) => [...names, 'node-4']);
 const remove = (text: string) => withProfiles(text, (names) => names.filter((name) => name !== 'node-4'));
