@@ -54,7 +54,10 @@ export async function pack(place: Place, entries: readonly string[], file: strin
 /** Extracts these entries durably, or all if the list is empty. Creates the folder if it is missing. */
 export async function unpack(place: Place, entries: readonly string[], file: string): Promise<void> {
   await using archive = await open(file);
-  const script = 'mkdir -p "$0" && tar --numeric-owner --no-unquote -C "$0" -xpf - "$@" && sync -f "$0"';
+  // New folders would inherit a setgid bit, which tar does not remove. If the archive has the folder itself,
+  // tar restores its mode at the end.
+  const script =
+    'mkdir -p "$0" && chmod g-s "$0" && tar --numeric-owner --no-unquote -C "$0" -xpf - "$@" && sync -f "$0"';
   await runAt(place, ['sh', '-c', script, place.path, ...EXACT.extract, ...entries], { input: archive });
 }
 

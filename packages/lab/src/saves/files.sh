@@ -217,8 +217,11 @@ unpack_file() {
   path=$1$2
   mkdir -p "${path%/*}/" && cd "${path%/*}/" && staging=$(mktemp -d .kubelab-XXXXXX) || exit 2
   trap 'rm -rf --one-file-system "$staging"' EXIT
-  exact_tar --numeric-owner --no-unquote -C "$staging" -xpf - "./${path##*/}" &&
-    cp -T --preserve=all "$staging/${path##*/}" "$path" && sync -f "$path"
+  exact_tar --numeric-owner --no-unquote -C "$staging" -xpf - "./${path##*/}" || exit 2
+
+  # cp does not remove a setuid bit.
+  [ ! -e "$path" ] || chmod 600 "$path" || exit 2
+  cp -T --preserve=all "$staging/${path##*/}" "$path" && sync -f "$path"
 }
 
 "$@"
