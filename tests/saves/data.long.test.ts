@@ -223,7 +223,7 @@ for (const [driver, isOnOverlay] of [
         '/app.conf',
         '/etc/app.conf',
         '/srv/site/page',
-        '/usr/sbin/mine',
+        '/usr/local/bin/mine',
       ];
       const copy = async (text: string) => {
         writeFileSync(page, text);
@@ -237,7 +237,7 @@ for (const [driver, isOnOverlay] of [
         site: at('/usr/share/site'),
         conf: at('/app.conf', 'File'),
         etcconf: at('/etc/app.conf', 'File'),
-        sbin: at('/usr/sbin'),
+        programs: at('/usr/local/bin'),
         readsite: at('/srv/site'),
         readssl: at('/etc/ssl'),
       });
@@ -246,17 +246,22 @@ for (const [driver, isOnOverlay] of [
 
       await copy('second');
       assert.equal(await sh('site', 'cat /conf /etcconf'), 'secondsecond');
-      const system = (await sh('site', 'cd /sbin; find . -type f ! -name mine | head -n 1')).trim();
+      const system = (
+        await sh('site', 'cd /programs; find . -type f ! -name mine ! -name kubectl | head -n 1')
+      ).trim();
       await onNode(
         'node-1',
-        `printf kept >/etc/ssl/later; touch -d @7 /usr/sbin/${system}; : >/usr/sbin/later`,
+        `printf kept >/etc/ssl/later; touch -d @7 /usr/local/bin/${system}; : >/usr/local/bin/later`,
       );
       await lab.ok(['reset', 'site']);
       assert.equal(
         await onNode('node-1', `cat ${files.join(' ')} /etc/ssl/later`),
         `${'first'.repeat(5)}kept`,
       );
-      assert.equal(await onNode('node-1', `[ ! -e /usr/sbin/later ]; stat -c %Y /usr/sbin/${system}`), '7\n');
+      assert.equal(
+        await onNode('node-1', `[ ! -e /usr/local/bin/later ]; stat -c %Y /usr/local/bin/${system}`),
+        '7\n',
+      );
 
       const { stderr } = await lab.kubelab(['reset', 'without-site']);
       assert.match(stderr, /Files in .*node-1:\/srv\/site.* were left as they are/);

@@ -80,6 +80,8 @@ export const ADDED_SYSTEM_FILES: readonly string[] = [
 const SYSTEM = below('', 'bin etc lib lib32 lib64 libx32 nix sbin snap usr');
 /** These contain too much of the node to be told apart from it. */
 const WHOLE_NODE = new Set(['/', '/var', '/var/cache', '/var/lib', '/var/log', ...SYSTEM]);
+/** The package manager adds files to these folders, which a reset must not delete. */
+const OF_PACKAGES = /^\/usr\/(s?bin|include|libexec|share|lib(32|64|x32)?(\/\w+-linux-\w+)?)$/;
 /** A record's entries become the arguments of a program, and Linux limits their size. */
 const ENTRIES_BYTES_MAX = 64 * 1024;
 
@@ -93,7 +95,8 @@ function below(parent: string, names: string): string[] {
  */
 export function hostPathKind(path: string): 'data' | 'system' | 'node' {
   if (isAtOrBelow(path, DESKTOP_DISKS)) return 'data';
-  if (WHOLE_NODE.has(path) || NODE_STATE.some((folder) => isAtOrBelow(path, folder))) return 'node';
+  if (WHOLE_NODE.has(path) || OF_PACKAGES.test(path)) return 'node';
+  if (NODE_STATE.some((folder) => isAtOrBelow(path, folder))) return 'node';
   return SYSTEM.some((folder) => isAtOrBelow(path, folder)) ? 'system' : 'data';
 }
 

@@ -46,12 +46,29 @@ function rejectMounts(path: string, folder: string, mountInfo: string | undefine
   throw Object.assign(new Error(message), { code: 'EBUSY', path: mount });
 }
 
+export interface Mount {
+  readonly device: string;
+  /** The mounted folder's path within its file system. */
+  readonly root: string;
+  readonly point: string;
+  readonly type: string;
+}
+
+/** Parses the text of `/proc/PID/mountinfo`. */
+export function parseMounts(mountInfo: string): Mount[] {
+  const decode = (_: string, octal: string) => String.fromCharCode(Number.parseInt(octal, 8));
+  return mountInfo.split('\n').map((line) => {
+    const [, , device = '', root = '', point = ''] = line
+      .split(' ', 5)
+      .map((field) => field.replace(/\\([0-7]{3})/g, decode));
+    return { device, root, point, type: / - (\S+)/.exec(line)?.[1] ?? '' };
+  });
+}
+
 /** Returns the mount points in the text of `/proc/PID/mountinfo` that are at or below the folder. */
 export function mountsWithin(mountInfo: string, folder: string): string[] {
-  const decode = (_: string, octal: string) => String.fromCharCode(Number.parseInt(octal, 8));
-  return mountInfo
-    .split('\n')
-    .map((line) => (line.split(' ')[4] ?? '').replace(/\\([0-7]{3})/g, decode))
+  return parseMounts(mountInfo)
+    .map(({ point }) => point)
     .filter((point) => point === folder || point.startsWith(`${folder}/`));
 }
 

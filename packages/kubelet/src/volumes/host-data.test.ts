@@ -57,8 +57,7 @@ test("the list of the image's files decides whether a system path holds data", a
   const recorded = async (imageFiles: string[], path: string, readOnly: boolean) => {
     await using folder = await mkdtempDisposable('/tmp/host-data-');
     const image = join(folder.path, 'image');
-    await mkdir(join(image, '/usr/share'), { recursive: true });
-    await mkdir(join(image, '/etc'));
+    await mkdir(join(image, '/etc/ssl'), { recursive: true });
     for (const file of imageFiles) await writeFile(image + file, '');
 
     const spec = { containers: [{ volumeMounts: [{ name: 'v', readOnly }] }] };
@@ -73,9 +72,9 @@ test("the list of the image's files decides whether a system path holds data", a
 
   assert.equal(await recorded([], '/etc/passwd', true), 'all');
   assert.equal(await recorded(['/etc/passwd'], '/etc/passwd', false), 'nothing');
-  assert.equal(await recorded([], '/usr/share', true), 'all');
-  assert.equal(await recorded(['/usr/share/a'], '/usr/share', true), 'nothing');
-  assert.equal(await recorded(['/usr/share/a'], '/usr/share', false), 'part');
+  assert.equal(await recorded([], '/etc/ssl', true), 'all');
+  assert.equal(await recorded(['/etc/ssl/a'], '/etc/ssl', true), 'nothing');
+  assert.equal(await recorded(['/etc/ssl/a'], '/etc/ssl', false), 'part');
 });
 
 test("an application's cache and spool folders are data, but the package manager's are not", () => {

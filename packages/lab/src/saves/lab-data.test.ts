@@ -281,22 +281,37 @@ suite("a lab's data", { skip: process.platform !== 'linux' && 'needs Linux' }, (
     assert.deepEqual(files.map(node.stored), ['saved', 'saved', 'later', 'later', 'later']);
   });
 
+  test("DATA-1 a control-plane pod's folder is left alone, even if the reset stops that pod", async (t) => {
+    const node = await fakeNode(t);
+    node.write({ '/data/a': 'saved' });
+    node.record('/data');
+    const { copy, folder } = await node.save();
+
+    const note = 'kubelet/pods/api/lasting-volumes/audit';
+    node.store(note, `${JSON.stringify({ uid: 'api', path: '/data/audit', isControlPlane: true })}\n`);
+    node.write({ '/data/a': 'damaged', '/data/audit/log': 'kept' });
+    await using files = new DataRestore(copy, folder, []);
+    await files.stage([node.place]);
+    node.store(note, '');
+    await files.swap(await files.stage([node.place]));
+    assert.deepEqual(node.files(), { '/data/a': 'saved', '/data/audit/log': 'kept' });
+  });
+
   test("a node's usual folders count if the user added files, and restoring them deletes nothing", async (t) => {
     const [node, next] = [await fakeNode(t), await fakeNode(t)];
     const paths = async (of: typeof node, others = userFoldersOf('node-1')) =>
       (await listData([of.place], others))[0]?.paths;
     node.install({ '/root/.bashrc': 'edited', '/home/node/.profile': '' });
-    node.write({ '/root/.bash_history': '', '/root/.kube/config': '' });
+    node.write({ '/root/.bash_history': '', '/root/.kube/cache/a': '' });
     assert.deepEqual(await paths(node), []);
 
-    node.write({ '/root/notes.yaml': 'mine', '/mnt/prepared/a': 'mine', '/mnt/pv/a': 'of a pod' });
+    node.write({ '/root/.ssh/key': 'mine', '/mnt/prepared/a': 'mine', '/mnt/pv/a': 'of a pod' });
     node.record('/mnt/pv');
     assert.deepEqual(await paths(node), ['/mnt/pv', '/mnt', '/root']);
 
     next.write({ '/root/other': 'kept' });
     await next.reset(await node.save([], userFoldersOf('node-1')));
-    const { '/root/.kube/config': _, ...expected } = node.files();
-    assert.deepEqual(next.files(), { ...expected, '/root/other': 'kept' });
+    assert.deepEqual(next.files(), { ...node.files(), '/root/other': 'kept' });
     assert.deepEqual(await paths(next, []), ['/mnt/pv']);
   });
 

@@ -28,9 +28,10 @@ import type { FolderState, HostFolder } from './host-folder.ts';
 import { OpenNode } from './open-node.ts';
 
 /** Shells and tools create these by themselves, so they do not count as a user's files. */
-const TOOL_FILES = '.ash_history .bash_history .cache .lesshst .npm .viminfo .wget-hsts'
-  .split(' ')
-  .map((name) => `/root/${name}`);
+const TOOL_FILES =
+  '.ash_history .bash_history .cache .kube/cache .lesshst .npm .ssh/known_hosts .viminfo .wget-hsts'
+    .split(' ')
+    .map((name) => `/root/${name}`);
 
 /** How a folder is copied, if it is not copied as a whole. */
 export interface FolderKind {
@@ -97,7 +98,7 @@ export class PlaceData {
       if (system.includes(path)) return [];
 
       await node.requireVisible(path);
-      const folder = node.folder(path, [...paths, ...system]);
+      const folder = node.folder(path, [...paths, ...system], isUserFolder);
       const state = await folder.describe('none');
       return typeof state === 'object' ? [{ folder, state, kind }] : [];
     });

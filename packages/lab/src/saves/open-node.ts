@@ -1,6 +1,6 @@
 /** Locates the folders of one node, whether it is running or not. */
 import { dirname, join } from 'node:path';
-import { hostPathKind, isAtOrBelow, KEPT_FILES, STORED_FOLDERS } from '@kubelab/api/node-data';
+import { isAtOrBelow, KEPT_FILES, STORED_FOLDERS } from '@kubelab/api/node-data';
 import { mountsWithin } from '@kubelab/component-base/remove-tree';
 import type { NodeFiles, Place } from '../drivers/volume-archive.ts';
 import {
@@ -11,11 +11,9 @@ import {
   normalPath,
   systemEntries,
 } from './core/data-folders.ts';
+import { foreignMounts } from './core/foreign-mounts.ts';
 import { runFileScript } from './file-script.ts';
 import { HostFolder } from './host-folder.ts';
-
-const NETWORK_TYPE =
-  / - (nfs4?|cifs|smb3|ceph|9p|virtiofs|lustre|fuse\.(sshfs|glusterfs|ceph-fuse|rclone|s3fs)) /;
 
 export class OpenNode {
   readonly layout: NodeLayout;
@@ -37,21 +35,18 @@ export class OpenNode {
 
     // DATA-1: the kubelet records real paths, but a host mount's path may lead through a symbolic link.
     const mounts = files.hostMounts.map(normalPath);
-    const hostMounts = [
-      ...mounts,
-      ...(await realPaths(place, files, mounts)),
-      ...mounts.flatMap((mount) => mountedFrom(dataFolderOf(place), mount)),
-      ...networkShares(files.mountInfo),
-    ];
+    const [dataFolder = '', ...real] = await realPaths(place, files, [dataFolderOf(place), ...mounts]);
+    const given = [...mounts, ...real, ...mounts.flatMap((mount) => mountedFrom(dataFolderOf(place), mount))];
+    const hostMounts = [...given, ...foreignMounts(files.mountInfo, given, dataFolder)];
     const mountPoints = mountsWithin(files.mountInfo, '').filter((point) => point.length > 1);
     const { ownManifests } = place.node;
     return new OpenNode(place, files, { ...known, hostMounts, mountPoints, ownManifests });
   }
 
   /** `others` are further paths to leave alone. */
-  folder(path: string, others: readonly string[] = []): HostFolder {
+  folder(path: string, others: readonly string[], isUserFolder = false): HostFolder {
     const { name: node, via } = this.#place;
-    const excluded = excludedFrom(this.layout, path);
+    const excluded = excludedFrom(this.layout, path, isUserFolder);
     const stored = this.#inDataFolder(path) ?? { ...this.#files.locate(path), isMounted: false };
     return new HostFolder({ node, path, via, ...stored, excluded }).without(others);
   }
@@ -112,11 +107,4 @@ function mountedFrom(dataFolder: string, mount: string): string[] {
 async function realPaths(place: Place, { via, mountInfo }: NodeFiles, paths: readonly string[]) {
   if (paths.length === 0 || mountInfo === '') return [];
   return (await runFileScript({ ...place, via }, ['real_paths', ...paths])).split('\0').filter(Boolean);
-}
-
-/** DATA-1: the files of a share that was mounted by hand are outside the lab, like those of a host mount. */
-function networkShares(mountInfo: string): string[] {
-  const lines = mountInfo.split('\n').filter((line) => NETWORK_TYPE.test(line));
-  // The node's own folders, such as /etc/kubernetes, can reach it through such a file system too.
-  return mountsWithin(lines.join('\n'), '').filter((point) => point !== '' && hostPathKind(point) !== 'node');
 }

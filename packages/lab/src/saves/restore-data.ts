@@ -41,6 +41,8 @@ export class DataRestore implements AsyncDisposable {
   readonly #source: string;
   readonly #objects: readonly KubeObject[];
   readonly #volumes: VolumeRestore;
+  /** By node. A reset can stop a pod of the control plane, but the save for the undo lacks that pod's files. */
+  readonly #controlPlanePaths = new Map<string, Set<string>>();
   readonly #checked = new Set<SavedFolder>();
 
   /** `source` holds the archives. `objects` include the saved pods, PersistentVolumes and workloads. */
@@ -107,12 +109,14 @@ export class DataRestore implements AsyncDisposable {
     if (saved.length + present.length === 0) return [];
     const node = await data.open();
     const savedPaths = saved.map(({ path }) => path);
+    const ofControlPlane = this.#controlPlanePaths.getOrInsert(data.place.name, new Set());
+    for (const path of node.layout.controlPlanePaths) ofControlPlane.add(path);
 
     const differing = await atEach(saved, async (each): Promise<ChangedFolder[]> => {
       const system = each.hasSystemFiles ? await node.systemEntries(each.path) : [];
       if (system.includes(each.path) || isOfControlPlane(node.layout, each.path)) return [];
 
-      const folder = node.folder(each.path, [...savedPaths, ...system]);
+      const folder = node.folder(each.path, [...savedPaths, ...system, ...ofControlPlane], each.isUserFolder);
       const state = isOfHost(node.layout, each.path) ? 'mounted' : await folder.describe('attributes');
       if (typeof state === 'string')
         throw new Error(`${folder.name} ${OBSTACLES[state]}, so its saved files cannot be restored there`);
@@ -123,7 +127,10 @@ export class DataRestore implements AsyncDisposable {
     });
 
     const volumes = saved.flatMap(({ path, isUserFolder }) => (isUserFolder ? [] : path));
-    return [...differing, ...(await this.#laterFolders(data, present, volumes, left))];
+    return [
+      ...differing,
+      ...(await this.#laterFolders(data, present, [...volumes, ...ofControlPlane], left)),
+    ];
   }
 
   async #presentVolumes(data: PlaceData): Promise<HostPathRecord[]> {

@@ -119,10 +119,13 @@ export function isOfHost({ hostMounts }: NodeLayout, path: string): boolean {
   return hostMounts.some((mount) => isAtOrBelow(path, normalPath(mount)));
 }
 
-/** DATA-1: returns the paths below a folder that are not part of it. */
-export function excludedFrom(layout: NodeLayout, folder: string): string[] {
+/**
+ * DATA-1: returns the paths below a folder that are not part of it. Only control-plane nodes have state in a
+ * user's folder, such as `/root/.kube`, and those nodes are never removed.
+ */
+export function excludedFrom(layout: NodeLayout, folder: string, isUserFolder = false): string[] {
   const others = [
-    ...NODE_STATE,
+    ...(isUserFolder ? [] : NODE_STATE),
     ...layout.controlPlanePaths,
     ...layout.hostMounts.map(normalPath),
     ...layout.ownManifests.map((name) => `${MANIFESTS}/${name}`),
